@@ -12,6 +12,7 @@ func TestTiersMatchCgroupV1Support(t *testing.T) {
 		if k.ByController || k.Name == "service-stop" { // which are not for this target
 			continue
 		}
+
 		t.Run(k.Name, func(t *testing.T) {
 			spec := plain(k)
 			for _, p := range k.Params {
@@ -22,6 +23,7 @@ func TestTiersMatchCgroupV1Support(t *testing.T) {
 					spec.Params[p.Name] = "none"
 				}
 			}
+
 			_, err := Plan(spec, fixtures()["v1"], nil, able(), now)
 			if k.Tier() == Unified {
 				require.Error(t, err)
@@ -34,7 +36,15 @@ func TestTiersMatchCgroupV1Support(t *testing.T) {
 }
 
 func TestInstantFaultsAreNotResumed(t *testing.T) {
-	for name, lasts := range map[string]bool{"net-delay": true, "freeze": true, "disk-fill": true, "node-isolate": true, "process-kill": false, "pod-kill": false, "node-restart": false} {
+	for name, lasts := range map[string]bool{
+		"net-delay":    true,
+		"freeze":       true,
+		"disk-fill":    true,
+		"node-isolate": true,
+		"process-kill": false,
+		"pod-kill":     false,
+		"node-restart": false,
+	} {
 		k, err := Find(name)
 		require.NoError(t, err)
 		require.Equal(t, lasts, k.Lasts(), name)

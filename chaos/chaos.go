@@ -112,7 +112,12 @@ const damage = "damage"
 
 // acceptParam returns the confirmation parameter for kinds that set Kind.Damage.
 func acceptParam() Param {
-	return Param{Name: "accept", Help: "must be damage, to confirm that this fault can cause permanent damage", Required: true, Example: damage}
+	return Param{
+		Name:     "accept",
+		Help:     "must be damage, to confirm that this fault can cause permanent damage",
+		Required: true,
+		Example:  damage,
+	}
 }
 
 // build returns the changes for a validated target, or an error if the parameters cannot apply to it.
@@ -184,6 +189,7 @@ func parseSpec(spec Spec) (Kind, build, error) {
 	if err != nil {
 		return Kind{}, nil, err
 	}
+
 	var errs []error
 	if spec.UID == "" {
 		errs = append(errs, errors.New("the fault has no uid: set one so that the fault can be stopped"))
@@ -191,6 +197,7 @@ func parseSpec(spec Spec) (Kind, build, error) {
 	if spec.Instance == "" {
 		errs = append(errs, errors.New("no instance is specified: a fault targets exactly one instance"))
 	}
+
 	switch {
 	case spec.Duration <= 0:
 		errs = append(errs, fmt.Errorf("invalid duration %v: specify a duration above 0 and at most %v", spec.Duration, k.MaxDuration))
@@ -199,10 +206,12 @@ func parseSpec(spec Spec) (Kind, build, error) {
 	case spec.Duration > k.MaxDuration:
 		errs = append(errs, fmt.Errorf("duration %v is too long: the maximum for %s is %v", spec.Duration, k.Name, k.MaxDuration))
 	}
+
 	p := newParams(k, spec.Params)
 	if slices.Contains(k.Params, riskParam()) {
 		p.choice("accept", none, damage)
 	}
+
 	b := unlessFatal(p, k.plan(p))
 	return k, b, errors.Join(append(errs, p.errs...)...)
 }
@@ -221,6 +230,7 @@ func Plan(spec Spec, t Target, active []state.Fault, caps func(string) state.Cap
 	if err := RiskOn(spec, t).Check(t.RequireVerified); err != nil {
 		return nil, fmt.Errorf("instance %q: %w", t.Instance.ID, err)
 	}
+
 	c, byHelper := k.capability(caps)
 	if !k.ByController && !c.OK {
 		return nil, fmt.Errorf("%s is not supported on this node (capability %s): %s", k.Name, k.Needs, c.Detail)
@@ -231,6 +241,7 @@ func Plan(spec Spec, t Target, active []state.Fault, caps func(string) state.Cap
 	if err := k.conflicts(t.Instance, active); err != nil {
 		return nil, err
 	}
+
 	changes, err := b(t, now+spec.Duration)
 	if err == nil {
 		err = checkNoSync(changes, caps)
@@ -241,6 +252,7 @@ func Plan(spec Spec, t Target, active []state.Fault, caps func(string) state.Cap
 	if err != nil {
 		return nil, err
 	}
+
 	if byHelper {
 		return denyByHelper(t, changes[0].IO), nil
 	}

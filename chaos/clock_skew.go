@@ -39,6 +39,7 @@ func planClockSkew(p *params) build {
 	if given && (err != nil || offset.Abs() < time.Millisecond || offset.Abs() > maxSkew) {
 		p.malformed("offset", "a duration such as 5m or -30s, from 1ms to 1h in either direction")
 	}
+
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
 		in := t.Instance
 		// For these protocols, the agent also inspects the server's executable.
@@ -49,6 +50,7 @@ func planClockSkew(p *params) build {
 		if err := checkMainProcess(in); err != nil {
 			return nil, err
 		}
+
 		return []change.Change{{Class: change.Clock, Clock: &change.ClockRule{
 			PID: in.MainPID, Started: in.MainStarted, Offset: offset.Truncate(time.Microsecond), Deadline: deadline,
 		}}}, nil

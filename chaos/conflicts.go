@@ -72,6 +72,7 @@ func (k Kind) conflicts(in state.Instance, active []state.Fault) error {
 		if f.Phase == state.FaultEnded {
 			continue
 		}
+
 		other, err := Find(f.Kind)
 		if k.WholeNode() || err == nil && other.WholeNode() {
 			return fmt.Errorf("fault %q (%s on %q) is active on this node, and a node fault cannot run with any other fault: wait for it to end, or stop it first", f.UID, f.Kind, f.Instance)
@@ -80,8 +81,10 @@ func (k Kind) conflicts(in state.Instance, active []state.Fault) error {
 			continue
 		}
 		if f.Phase == state.FaultStuck {
-			return fmt.Errorf("instance %q still has fault %q (%s), whose rollback could not be verified: inspect that fault first", in.ID, f.UID, f.Kind)
+			return fmt.Errorf("instance %q still has fault %q (%s), whose rollback could not be verified: inspect that fault first", in.ID,
+				f.UID, f.Kind)
 		}
+
 		if err != nil || k.Excludes(other) {
 			return fmt.Errorf("instance %q already has fault %q (%s) until %s: wait for it to end, or stop it first",
 				in.ID, f.UID, f.Kind, f.Deadline.UTC().Format(time.RFC3339))
@@ -97,6 +100,7 @@ func (k Kind) checkOverlap(changes []change.Change, t Target, active []state.Fau
 		if err != nil || f.Phase == state.FaultEnded || f.Instance != t.Instance.ID || !k.Meets(other) {
 			continue
 		}
+
 		var theirs []change.Change
 		_, b, err := parseSpec(Spec{UID: f.UID, Kind: f.Kind, Instance: f.Instance, Params: f.Params, Duration: 1})
 		if err == nil {
@@ -104,9 +108,11 @@ func (k Kind) checkOverlap(changes []change.Change, t Target, active []state.Fau
 		}
 		// If the active fault cannot be planned for comparison, assume a conflict.
 		if err != nil || slices.ContainsFunc(changes, func(c change.Change) bool { return slices.ContainsFunc(theirs, c.Meets) }) {
-			what, instead := "packets", "stop that fault first, or choose other peers, ports or statements; overlapping faults are allowed if the narrower one is stronger and the other has no rate limit; use net-impair to combine effects on the same packets"
+			what := "packets"
+			instead := "stop that fault first, or choose other peers, ports or statements; overlapping faults are allowed if the narrower one is stronger and the other has no rate limit; use net-impair to combine effects on the same packets"
 			if k.Family == IO {
-				what, instead = "files", "choose another path or operation, or stop that fault first"
+				what = "files"
+				instead = "choose another path or operation, or stop that fault first"
 			}
 			return fmt.Errorf("instance %q already has fault %q (%s) for the same %s until %s: %s",
 				t.Instance.ID, f.UID, f.Kind, what, f.Deadline.UTC().Format(time.RFC3339), instead)

@@ -14,7 +14,10 @@ import (
 
 // more are parameters that make a difference to faults beside this one.
 var more = map[string]map[string]string{
-	"dns-error": {"code": "timeout"}, "net-loss": {"percent": "100", "direction": "from"}, "net-impair": {"delay": "none", "loss": "100"}, "statement-delay": {"delay": "1ms"},
+	"dns-error":       {"code": "timeout"},
+	"net-loss":        {"percent": "100", "direction": "from"},
+	"net-impair":      {"delay": "none", "loss": "100"},
+	"statement-delay": {"delay": "1ms"},
 }
 
 // narrowed are ways to ask for a fault: for all that it can be for, and for two parts of that.
@@ -28,6 +31,7 @@ func narrowed(k Kind) []map[string]string {
 		maps.Copy(one, others)
 		all = append(all, one)
 	}
+
 	for _, p := range k.Params {
 		for _, part := range map[string][]string{"peers": {"10.0.0.1", "10.0.0.2"}, "path": {"base/1", "base/2"}}[p.Name] {
 			one := maps.Clone(all[len(all)-1])
@@ -46,20 +50,28 @@ func TestConflictMatrix(t *testing.T) {
 		if k.ByController {
 			continue
 		}
+
 		target := fixtures()["pod"]
 		if k.Name == "service-stop" {
 			target = fixtures()["service"]
 		}
+
 		for _, other := range Kinds() {
 			require.Equal(t, k.Excludes(other), other.Excludes(k))
 			require.Equal(t, k.Meets(other), other.Meets(k))
-			refused, begun := 0, 0
-			ways, of := narrowed(k), narrowed(other)
+			refused := 0
+			begun := 0
+			ways := narrowed(k)
+			of := narrowed(other)
 			if k.Family != other.Family {
-				ways, of = ways[:1], of[:1]
+				ways = ways[:1]
+				of = of[:1]
 			}
+
 			for _, theirs := range of {
-				active := []state.Fault{{UID: "u0", Kind: other.Name, Instance: target.Instance.ID, Phase: state.FaultActive, Params: theirs}}
+				active := []state.Fault{
+					{UID: "u0", Kind: other.Name, Instance: target.Instance.ID, Phase: state.FaultActive, Params: theirs},
+				}
 				for _, ours := range ways {
 					s := example(k)
 					s.Params = ours
@@ -71,6 +83,7 @@ func TestConflictMatrix(t *testing.T) {
 					}
 				}
 			}
+
 			require.Equal(t, k.Excludes(other) || k.Meets(other), refused > 0, "%s beside %s", k.Name, other.Name)
 			require.Equal(t, !k.Excludes(other), begun > 0, "%s beside %s", k.Name, other.Name)
 		}
@@ -101,8 +114,11 @@ func TestConflictingFaultsAreRejected(t *testing.T) {
 	} {
 		for _, pair := range [][2]string{{tt.one, tt.other}, {tt.other, tt.one}} {
 			t.Run(pair[0]+" and "+pair[1], func(t *testing.T) {
-				there, next := inWords(pair[0]), inWords(pair[1])
-				active := []state.Fault{{UID: "u0", Kind: there.Kind, Instance: there.Instance, Phase: state.FaultActive, Params: there.Params}}
+				there := inWords(pair[0])
+				next := inWords(pair[1])
+				active := []state.Fault{
+					{UID: "u0", Kind: there.Kind, Instance: there.Instance, Phase: state.FaultActive, Params: there.Params},
+				}
 				_, err := Plan(next, fixtures()["pod"], active, able(), now)
 				if tt.refused {
 					require.ErrorContains(t, err, "for the same packets")
@@ -146,6 +162,7 @@ func TestOnlyQueueingFaultsNeedNetem(t *testing.T) {
 		if k.Family != Net && k.Name != "node-isolate" {
 			continue
 		}
+
 		ways := []Spec{example(k), plain(k)}
 		for name, values := range choices {
 			for _, v := range values {
@@ -155,6 +172,7 @@ func TestOnlyQueueingFaultsNeedNetem(t *testing.T) {
 				}
 			}
 		}
+
 		holds := false
 		for _, way := range ways {
 			changes, err := Plan(way, fixtures()["pod"], nil, able(), now)

@@ -37,7 +37,12 @@ func connectionFlood() Kind {
 		Ending:      LifetimeBound,
 		MaxDuration: MaxDuration,
 		Params: []Param{
-			{Name: "connections", Help: "number of connections, from 1 to 10000 (at most 5000 for PostgreSQL)", Required: true, Example: "500"},
+			{
+				Name:     "connections",
+				Help:     "number of connections, from 1 to 10000 (at most 5000 for PostgreSQL)",
+				Required: true,
+				Example:  "500",
+			},
 		},
 		plan: planConnectionFlood,
 	}
@@ -49,10 +54,12 @@ func planConnectionFlood(p *params) build {
 		if !t.Address.IsValid() {
 			return nil, fmt.Errorf("the TCP listen address of instance %q is unknown: configure the server to listen on a port, or retry after the next discovery scan", t.Instance.ID)
 		}
+
 		logIn := t.Instance.Engine.Description().CountsLogins
 		if err := checkLogin(t); logIn && err != nil {
 			return nil, fmt.Errorf("%s counts only connections that log in: %w", t.Instance.Engine, err)
 		}
+
 		var memory int64
 		switch wire := t.Instance.Engine.Wire(); {
 		case logIn:
@@ -64,6 +71,7 @@ func planConnectionFlood(p *params) build {
 		case wire == state.WireMySQL && !t.Address.Addr().IsLoopback():
 			return nil, fmt.Errorf("instance %q listens only on %v, so max_connect_errors would block all clients after the fault: configure the server to listen on loopback as well", t.Instance.ID, t.Address)
 		}
+
 		return []change.Change{{Class: change.Load, Load: &change.LoadRule{
 			Resource: change.Connections,
 			PID:      t.Instance.MainPID, Life: t.Instance.MainPID,

@@ -34,6 +34,8 @@ func planContainerKill(*params) build {
 		if t.First.PID <= 1 || t.First.Started == 0 {
 			return nil, fmt.Errorf("no process of instance %q is PID 1 of a container (the instance runs on the host, or its pod shares a process namespace): use process-kill", t.Instance.ID)
 		}
-		return []change.Change{{Class: change.Signal, Signal: &change.SignalSent{PID: t.First.PID, Started: t.First.Started, Signal: "KILL"}}}, nil
+		return []change.Change{
+			{Class: change.Signal, Signal: &change.SignalSent{PID: t.First.PID, Started: t.First.Started, Signal: "KILL"}},
+		}, nil
 	}
 }

@@ -18,7 +18,12 @@ func cpuBurn() Kind {
 		MaxDuration: MaxDuration,
 		Params: []Param{
 			{Name: "percent", Help: "percentage of the instance's CPU limit to consume, from 0.0001 to 100", Default: "100", Example: "80"},
-			{Name: "cpu", Help: "number of CPUs to use as the limit if the instance's limit is higher, from 0.01 to 1024, or none", Default: none, Example: "2"},
+			{
+				Name:    "cpu",
+				Help:    "number of CPUs to use as the limit if the instance's limit is higher, from 0.01 to 1024, or none",
+				Default: none,
+				Example: "2",
+			},
 		},
 		plan: planCPUBurn,
 	}
@@ -30,14 +35,17 @@ func planCPUBurn(p *params) build {
 	if p.given("cpu") {
 		maxMillicores = p.cores("cpu")
 	}
+
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
 		if err := checkCPULimit(t); err != nil {
 			return nil, err
 		}
+
 		limit := min(t.CPUMillicores, int64(t.CPUs)*1000)
 		if maxMillicores > 0 {
 			limit = min(limit, maxMillicores)
 		}
+
 		return []change.Change{{Class: change.Load, Load: &change.LoadRule{
 			Resource: change.Processor,
 			PID:      t.Instance.MainPID, Life: t.Instance.MainPID,

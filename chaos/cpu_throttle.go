@@ -20,7 +20,12 @@ func cpuThrottle() Kind {
 		MaxDuration: MaxDuration,
 		Params: []Param{
 			{Name: "cpu", Help: "CPU limit during the fault, from 0.1 to 1024 and below the current limit", Required: true, Example: "0.5"},
-			{Name: "period", Help: "CPU quota period, which must be 100ms; use scheduling-delay for longer pauses", Default: "100ms", Example: "100ms"},
+			{
+				Name:    "period",
+				Help:    "CPU quota period, which must be 100ms; use scheduling-delay for longer pauses",
+				Default: "100ms",
+				Example: "100ms",
+			},
 		},
 		plan: planCPUThrottle,
 	}
@@ -46,14 +51,17 @@ func planCPUThrottle(p *params) build {
 	if d, err := time.ParseDuration(p.values["period"]); err != nil || d != quotaPeriod {
 		p.malformed("period", "100ms, because longer throttling can stall the whole node; use scheduling-delay for longer pauses that affect only the instance")
 	}
+
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
 		c := t.Controls.CPU
 		if c.Err != nil {
 			return nil, fmt.Errorf("cannot limit the CPU time of instance %q: %w", t.Instance.ID, c.Err)
 		}
 		if millicores >= c.Millicores {
-			return nil, fmt.Errorf("instance %q is already limited to %dm CPU, so a limit of %dm has no effect: specify a lower value", t.Instance.ID, c.Millicores, millicores)
+			return nil, fmt.Errorf("instance %q is already limited to %dm CPU, so a limit of %dm has no effect: specify a lower value",
+				t.Instance.ID, c.Millicores, millicores)
 		}
+
 		c.File.New = strconv.FormatInt(millicores*quotaPeriod.Microseconds()/1000, 10)
 		switch {
 		case t.Instance.Cgroup.Version == 2:

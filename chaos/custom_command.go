@@ -21,7 +21,12 @@ func customCommand() Kind {
 		MaxDuration: MaxDuration,
 		Params: []Param{
 			{Name: "command", Help: "name of an allowed command; mooringctl doctor lists them", Required: true, Example: "stale-mount"},
-			{Name: "arguments", Help: "arguments of the command, as comma-separated NAME=VALUE pairs", Default: noArguments, Example: "volume=backup-1"},
+			{
+				Name:    "arguments",
+				Help:    "arguments of the command, as comma-separated NAME=VALUE pairs",
+				Default: noArguments,
+				Example: "volume=backup-1",
+			},
 		},
 		plan: planCustomCommand,
 	}
@@ -41,6 +46,7 @@ func planCustomCommand(p *params) build {
 	if given && (len(name) > 63 || !word.MatchString(name)) {
 		p.malformed("command", "up to 63 lowercase letters, digits and dashes")
 	}
+
 	arguments := map[string]string{}
 	if list := p.values["arguments"]; list != noArguments {
 		for pair := range strings.SplitSeq(list, ",") {
@@ -54,9 +60,11 @@ func planCustomCommand(p *params) build {
 			arguments[key] = value
 		}
 	}
+
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
 		if t.Command == nil {
-			return nil, fmt.Errorf("the cgroup of instance %q is unknown, and the command needs it: retry after the next discovery scan", t.Instance.ID)
+			return nil, fmt.Errorf("the cgroup of instance %q is unknown, and the command needs it: retry after the next discovery scan",
+				t.Instance.ID)
 		}
 		run, err := t.Command(name, arguments)
 		if err != nil {

@@ -24,7 +24,12 @@ func diskCorruption() Kind {
 		Params: []Param{
 			acceptParam(),
 			{Name: "percent", Help: "percentage of reads to corrupt, from 0.0001 to 100", Default: "1", Example: "10"},
-			{Name: "path", Help: "file or directory, relative to the data directory; for PostgreSQL, any means base (the tables); other engines require a path", Default: anyFile, Example: "base/5"},
+			{
+				Name:    "path",
+				Help:    "file or directory, relative to the data directory; for PostgreSQL, any means base (the tables); other engines require a path",
+				Default: anyFile,
+				Example: "base/5",
+			},
 		},
 		plan: planDiskCorruption,
 	}
@@ -37,15 +42,18 @@ const tablesDirectory = "base"
 
 func planDiskCorruption(p *params) build {
 	p.choice("accept", damage)
-	ppm, below := p.percent("percent"), p.path("path")
+	ppm := p.percent("percent")
+	below := p.path("path")
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
-		in, below := t.Instance, below
+		in := t.Instance
+		below := below
 		if in.DataDir == "" {
 			return nil, fmt.Errorf("the data directory of instance %q is unknown, and this fault corrupts only reads of data files: check why discovery did not find the directory", in.ID)
 		}
 		if t.Pages != nil {
 			return nil, fmt.Errorf("instance %q might not detect a corrupted page and could write it back: %w", in.ID, t.Pages)
 		}
+
 		postgres := in.Engine.Wire() == state.WirePostgreSQL
 		if below == "" {
 			if !postgres {
@@ -53,12 +61,20 @@ func planDiskCorruption(p *params) build {
 			}
 			below = tablesDirectory
 		}
+
 		// The table directories also contain spilled sorts, which have no checksums. Exclude them,
 		// because an index built from one would be permanently corrupt.
 		top, _, _ := strings.Cut(below, "/")
 		return []change.Change{{Class: change.IO, IO: &change.IORule{
-			CgroupID: in.Cgroup.ID, Major: in.DataDevice.Major, Minor: in.DataDevice.Minor,
-			Path: path.Join(in.DataDir, below), PID: in.MainPID, Alter: true, Numbered: postgres && (top == tablesDirectory || top == "pg_tblspc"), PPM: ppm, Deadline: deadline,
+			CgroupID: in.Cgroup.ID,
+			Major:    in.DataDevice.Major,
+			Minor:    in.DataDevice.Minor,
+			Path:     path.Join(in.DataDir, below),
+			PID:      in.MainPID,
+			Alter:    true,
+			Numbered: postgres && (top == tablesDirectory || top == "pg_tblspc"),
+			PPM:      ppm,
+			Deadline: deadline,
 		}}}, nil
 	}
 }

@@ -16,7 +16,12 @@ func diskDelay() Kind {
 		Ending:      Guarded,
 		MaxDuration: MaxDuration,
 		Params: []Param{
-			{Name: "delay", Help: "latency added to each request, from 1ms to 10s in whole milliseconds; accurate to one kernel tick (1ms to 10ms)", Required: true, Example: "20ms"},
+			{
+				Name:     "delay",
+				Help:     "latency added to each request, from 1ms to 10s in whole milliseconds; accurate to one kernel tick (1ms to 10ms)",
+				Required: true,
+				Example:  "20ms",
+			},
 			{Name: "operations", Help: "operations to delay: read, write or all", Default: "all", Example: "write"},
 			volumeParam(),
 		},
@@ -29,12 +34,15 @@ func planDiskDelay(p *params) build {
 	if delay%time.Millisecond != 0 {
 		p.malformed("delay", "a whole number of milliseconds")
 	}
-	operations, directory := p.choice("operations", "read", "write", "all"), p.directory("directory")
+
+	operations := p.choice("operations", "read", "write", "all")
+	directory := p.directory("directory")
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
 		v, err := dedicatedVolume(t, directory, "slow", slowDiskAlternatives(t))
 		if err != nil {
 			return nil, err
 		}
+
 		swap := change.TableSwap{Major: v.Major, Minor: v.Minor}
 		if operations != "write" {
 			swap.Read = delay

@@ -18,7 +18,8 @@ func diskReadOnly() Kind {
 		MaxDuration: MaxDuration,
 		Params:      []Param{pathParam(), directoryParam(), rowsParam()},
 		plan: func(p *params) build {
-			return tableFileRule(p, syscall.EROFS, change.IORule{Write: true, OpenToWrite: true, Create: true, Delete: true, Truncate: true})
+			return tableFileRule(p, syscall.EROFS,
+				change.IORule{Write: true, OpenToWrite: true, Create: true, Delete: true, Truncate: true})
 		},
 	}
 }

@@ -21,8 +21,18 @@ func diskThrottle() Kind {
 		Params: []Param{
 			{Name: "riops", Help: "read operations per second, from 2 to 1000000, or none for no limit", Default: "100", Example: "50"},
 			{Name: "wiops", Help: "write operations per second, from 2 to 1000000, or none for no limit", Default: "100", Example: "50"},
-			{Name: "rbps", Help: "bytes read per second, from 65536 to 1000000000000, or none for no limit", Default: "none", Example: "1048576"},
-			{Name: "wbps", Help: "bytes written per second, from 65536 to 1000000000000, or none for no limit", Default: "none", Example: "1048576"},
+			{
+				Name:    "rbps",
+				Help:    "bytes read per second, from 65536 to 1000000000000, or none for no limit",
+				Default: "none",
+				Example: "1048576",
+			},
+			{
+				Name:    "wbps",
+				Help:    "bytes written per second, from 65536 to 1000000000000, or none for no limit",
+				Default: "none",
+				Example: "1048576",
+			},
 			volumeParam(),
 		},
 		plan: planDiskThrottle,
@@ -37,7 +47,12 @@ type diskRate struct {
 
 func planDiskThrottle(p *params) build {
 	// io.max rejects the value 1 (tg_set_limit in block/blk-throttle.c).
-	const minIOPS, maxIOPS, minBytes, maxBytes = 2, 1_000_000, 64 << 10, 1_000_000_000_000
+	const (
+		minIOPS  = 2
+		maxIOPS  = 1_000_000
+		minBytes = 64 << 10
+		maxBytes = 1_000_000_000_000
+	)
 	var rates []diskRate
 	for _, r := range []diskRate{
 		{"riops", p.rate("riops", minIOPS, maxIOPS)}, {"wiops", p.rate("wiops", minIOPS, maxIOPS)},
@@ -47,9 +62,11 @@ func planDiskThrottle(p *params) build {
 			rates = append(rates, r)
 		}
 	}
+
 	if len(rates) == 0 && len(p.errs) == 0 {
 		p.errs = append(p.errs, fmt.Errorf("%s has no limit to apply: set at least one of riops, wiops, rbps and wbps to a number", p.kind))
 	}
+
 	directory := p.directory("directory")
 	return func(t Target, _ time.Duration) ([]change.Change, error) { return throttleDisk(t, directory, rates) }
 }
@@ -64,6 +81,7 @@ func throttleDisk(t Target, directory string, rates []diskRate) ([]change.Change
 	if _, err := dedicatedVolume(t, directory, "slow", slowDiskAlternatives(t)); err != nil {
 		return nil, err
 	}
+
 	if t.Instance.Cgroup.Version == 2 {
 		// One line sets all requested limits and leaves the others unchanged.
 		f := c.Files[rates[0].key]
@@ -73,6 +91,7 @@ func throttleDisk(t Target, directory string, rates []diskRate) ([]change.Change
 		}
 		return []change.Change{{Class: change.File, File: &f}}, nil
 	}
+
 	var changes []change.Change
 	for _, r := range rates {
 		// cgroup v1 charges background writeback to the root.

@@ -19,7 +19,11 @@ func dnsDelay() Kind {
 			{Name: "peers", Help: "comma-separated addresses of DNS servers, or any", Default: anyTraffic, Example: "10.96.0.10"},
 		},
 		plan: func(p *params) build {
-			return netRuleForAll(change.NetRule{Delay: p.duration("delay", minDelay, maxDelay), Ports: []uint16{dnsPort}, Peers: p.peers("peers")})
+			return netRuleForAll(change.NetRule{
+				Delay: p.duration("delay", minDelay, maxDelay),
+				Ports: []uint16{dnsPort},
+				Peers: p.peers("peers"),
+			})
 		},
 	}
 }

@@ -16,13 +16,19 @@ func dnsError() Kind {
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
 		Params: []Param{
-			{Name: "code", Help: "error to return: servfail, nxdomain or refused, or timeout for no response", Default: "servfail", Example: "nxdomain"},
+			{
+				Name:    "code",
+				Help:    "error to return: servfail, nxdomain or refused, or timeout for no response",
+				Default: "servfail",
+				Example: "nxdomain",
+			},
 			{Name: "peers", Help: "comma-separated addresses of DNS servers, or any", Default: anyTraffic, Example: "10.96.0.10"},
 		},
 		plan: func(p *params) build {
 			r := change.NetRule{Peers: p.peers("peers")}
 			if code := p.choice("code", "servfail", "nxdomain", "refused", "timeout"); code == "timeout" {
-				r.LossPPM, r.Ports = 1_000_000, []uint16{dnsPort}
+				r.LossPPM = 1_000_000
+				r.Ports = []uint16{dnsPort}
 			} else {
 				r.DNSCode = dnsCodes[code]
 			}

@@ -17,7 +17,12 @@ func dnsWrong() Kind {
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
 		Params: []Param{
-			{Name: "address", Help: "address to return; an IPv4 address replaces all A records, an IPv6 address all AAAA records", Default: "192.0.2.1", Example: "10.1.2.3"},
+			{
+				Name:    "address",
+				Help:    "address to return; an IPv4 address replaces all A records, an IPv6 address all AAAA records",
+				Default: "192.0.2.1",
+				Example: "10.1.2.3",
+			},
 			{Name: "peers", Help: "comma-separated addresses of DNS servers, or any", Default: anyTraffic, Example: "10.96.0.10"},
 		},
 		plan: func(p *params) build {

@@ -39,6 +39,7 @@ func Explain(spec Spec, chosen map[string]string) (Explanation, error) {
 	if err != nil {
 		return Explanation{}, err
 	}
+
 	var how []string
 	for _, p := range k.Params {
 		value := p.Default
@@ -50,6 +51,7 @@ func Explain(spec Spec, chosen map[string]string) (Explanation, error) {
 		}
 		how = append(how, p.Name+" "+value)
 	}
+
 	e := Explanation{
 		Does: k.Help,
 		Whom: fmt.Sprintf("The fault affects only %s.", spec.Instance),
@@ -61,6 +63,7 @@ func Explain(spec Spec, chosen map[string]string) (Explanation, error) {
 	if len(how) > 0 {
 		e.Does += fmt.Sprintf(" Parameters: %s.", strings.Join(how, ", "))
 	}
+
 	if k.Lasts() {
 		e.Ends = fmt.Sprintf("The fault lasts %v. ", spec.Duration) + e.Ends
 		e.Then = "Afterwards, the agent verifies that everything the fault could have changed is restored."
@@ -74,6 +77,7 @@ func Explain(spec Spec, chosen map[string]string) (Explanation, error) {
 		e.Beside = "No other fault can run on that node at the same time."
 		return e, nil
 	}
+
 	if k.Recoverable() {
 		e.Beside = k.describeConflicts()
 	}
@@ -92,11 +96,13 @@ func (k Kind) describeConflicts() string {
 			apart = append(apart, other.Name)
 		}
 	}
+
 	if len(never) > 0 {
 		all = append(all, fmt.Sprintf("These faults cannot run on the same instance at the same time: %s.", strings.Join(never, ", ")))
 	}
 	if len(apart) > 0 {
-		all = append(all, fmt.Sprintf("These faults can run at the same time only on different packets or files: %s.", strings.Join(apart, ", ")))
+		all = append(all,
+			fmt.Sprintf("These faults can run at the same time only on different packets or files: %s.", strings.Join(apart, ", ")))
 	}
 	return strings.Join(all, " ")
 }

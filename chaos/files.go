@@ -23,7 +23,12 @@ const maxPath = 1024
 
 // pathParam narrows a fault to some files.
 func pathParam() Param {
-	return Param{Name: "path", Help: "file or directory, relative to the data directory or to the directory parameter, or any for all files on the device", Default: anyFile, Example: "pg_wal"}
+	return Param{
+		Name:    "path",
+		Help:    "file or directory, relative to the data directory or to the directory parameter, or any for all files on the device",
+		Default: anyFile,
+		Example: "pg_wal",
+	}
 }
 
 // dataDirectory is the default value of the directory parameter.
@@ -31,21 +36,31 @@ const dataDirectory = "data"
 
 // directoryParam chooses the directory that a path is in.
 func directoryParam() Param {
-	return Param{Name: "directory", Help: "base directory for path, on any volume: data, or a directory named in the instance's policy, such as log or archive", Default: dataDirectory, Example: "log"}
+	return Param{
+		Name:    "directory",
+		Help:    "base directory for path, on any volume: data, or a directory named in the instance's policy, such as log or archive",
+		Default: dataDirectory,
+		Example: "log",
+	}
 }
 
 // fileRule returns a builder that applies r to the target's files and fails the operations with errno.
 func fileRule(p *params, errno syscall.Errno, r change.IORule) build {
-	r.Errno, r.PPM = int(errno), 1_000_000
+	r.Errno = int(errno)
+	r.PPM = 1_000_000
 	if _, given := p.values["percent"]; given {
 		r.PPM = p.percent("percent")
 	}
-	below, directory := p.path("path"), p.directory("directory")
+
+	below := p.path("path")
+	directory := p.directory("directory")
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
 		r := r
-		r.CgroupID, r.Deadline = t.Instance.Cgroup.ID, deadline
+		r.CgroupID = t.Instance.Cgroup.ID
+		r.Deadline = deadline
 		if !r.Descriptors {
-			r.Major, r.Minor = t.Instance.DataDevice.Major, t.Instance.DataDevice.Minor
+			r.Major = t.Instance.DataDevice.Major
+			r.Minor = t.Instance.DataDevice.Minor
 		}
 		if below != "" || directory != dataDirectory {
 			folder, err := folderOf(t.Instance, directory)
@@ -53,7 +68,8 @@ func fileRule(p *params, errno syscall.Errno, r change.IORule) build {
 				return nil, err
 			}
 			top, _, _ := strings.Cut(below, "/")
-			r.Path, r.PID = path.Join(folder, below), t.Instance.MainPID
+			r.Path = path.Join(folder, below)
+			r.PID = t.Instance.MainPID
 			r.Elsewhere = directory != dataDirectory || slices.Contains(t.Instance.Engine.LogFolders(), top)
 		}
 		return []change.Change{{Class: change.IO, IO: &r}}, nil
@@ -75,7 +91,9 @@ func folderOf(in state.Instance, directory string) (string, error) {
 			}
 		}
 	}
-	return "", fmt.Errorf("no policy of instance %q defines the directory %q: add it to spec.directories of the DatabasePolicy", in.ID, directory)
+
+	return "", fmt.Errorf("no policy of instance %q defines the directory %q: add it to spec.directories of the DatabasePolicy", in.ID,
+		directory)
 }
 
 // directoryName matches the directory names that a DatabasePolicy accepts.

@@ -14,7 +14,12 @@ import (
 
 // rowsParam returns the confirmation parameter for kinds that can make table files inaccessible.
 func rowsParam() Param {
-	return Param{Name: "accept", Help: "damage to allow the fault on PostgreSQL table files, which can permanently lose rows or restore deleted rows, and on engines that are not verified to recover from it; otherwise none", Default: "none", Example: damage}
+	return Param{
+		Name:    "accept",
+		Help:    "damage to allow the fault on PostgreSQL table files, which can permanently lose rows or restore deleted rows, and on engines that are not verified to recover from it; otherwise none",
+		Default: "none",
+		Example: damage,
+	}
 }
 
 // rowsDamage describes the risk that rowsParam confirms.
@@ -32,6 +37,7 @@ func (k Kind) MayDamage() string {
 	if slices.Contains(k.Params, exitParam()) {
 		return exitDamage
 	}
+
 	if slices.Contains(k.Params, riskParam()) {
 		return riskDamage
 	}
@@ -47,15 +53,18 @@ var tableFolders = []string{"", tablesDirectory, "global", "pg_tblspc", "pg_xact
 // 17.3).
 func tableFileRule(p *params, errno syscall.Errno, r change.IORule) build {
 	accepted := p.choice("accept", "none", damage) == damage
-	below, directory := p.path("path"), p.directory("directory")
+	below := p.path("path")
+	directory := p.directory("directory")
 	plan := fileRule(p, errno, r)
 	instead := "set path to other files, such as base/pgsql_tmp"
 	if r.Descriptors {
 		instead = "use connection-flood to block clients"
 	}
+
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
 		if !accepted && t.Instance.Engine.Wire() == state.WirePostgreSQL && holdsTables(t.Instance, directory, below) {
-			return nil, fmt.Errorf("instance %q could permanently lose rows, or deleted rows could reappear: %s, or set accept=damage", t.Instance.ID, instead)
+			return nil, fmt.Errorf("instance %q could permanently lose rows, or deleted rows could reappear: %s, or set accept=damage",
+				t.Instance.ID, instead)
 		}
 		return plan(t, deadline)
 	}
@@ -67,7 +76,9 @@ func holdsTables(in state.Instance, directory, below string) bool {
 	if folder, err := folderOf(in, directory); err == nil && directory != dataDirectory {
 		inside, err := filepath.Rel(in.DataDir, folder)
 		if err != nil || !filepath.IsLocal(inside) {
-			return !slices.ContainsFunc([]string{"log", "wal", "archive", "backup"}, func(s string) bool { return strings.Contains(directory, s) })
+			return !slices.ContainsFunc([]string{"log", "wal", "archive", "backup"}, func(s string) bool {
+				return strings.Contains(directory, s)
+			})
 		}
 		below = filepath.Join(inside, below)
 	}

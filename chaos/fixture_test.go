@@ -59,8 +59,12 @@ func fixtures() map[string]Target {
 				return change.CommandRun{}, errors.New(`this node allows no command "unheard-of", only stale-mount`)
 			}
 			return change.CommandRun{
-				Name: name, Start: []string{"/opt/faults/" + name, "on", arguments["volume"]}, Revert: []string{"/opt/faults/" + name, "off", arguments["volume"]},
-				Timeout: time.Second, Instance: t.Instance.ID, PID: t.First.PID,
+				Name:     name,
+				Start:    []string{"/opt/faults/" + name, "on", arguments["volume"]},
+				Revert:   []string{"/opt/faults/" + name, "off", arguments["volume"]},
+				Timeout:  time.Second,
+				Instance: t.Instance.ID,
+				PID:      t.First.PID,
 			}, nil
 		}
 		t.Others = []state.Instance{t.Instance, {ID: "prod/db-1/postgres", NetNS: 4026532002, MainPID: 4712, MainStarted: 816}}
@@ -75,7 +79,10 @@ func fixtures() map[string]Target {
 		return t
 	}
 	service := func(cgroup string) Target {
-		return pod(func(t *Target) { t.Instance.PodUID, t.Instance.Cgroup.Path = "", cgroup })
+		return pod(func(t *Target) {
+			t.Instance.PodUID = ""
+			t.Instance.Cgroup.Path = cgroup
+		})
 	}
 	v1 := func(t *Target) {
 		t.Instance.Cgroup = state.Cgroup{
@@ -112,10 +119,13 @@ func fixtures() map[string]Target {
 			err := errors.New("the controller is not enabled for this cgroup")
 			t.Controls = Controls{CPUControl{Err: err}, UseControl{Err: err}, UseControl{Err: err}, DiskControl{Err: err}}
 		}),
-		"unlimited": pod(func(t *Target) { t.Controls.CPU.Millicores, t.Controls.Threads.Limit = 1<<40, 0 }),
-		"pressed":   pod(func(t *Target) { t.Controls.Memory.Limit = 1 << 29 }),
-		"short":     pod(func(t *Target) { t.Controls.CPU.PeriodMicros = 10_000 }),
-		"long":      pod(func(t *Target) { t.Controls.CPU.PeriodMicros = 1_000_000 }),
+		"unlimited": pod(func(t *Target) {
+			t.Controls.CPU.Millicores = 1 << 40
+			t.Controls.Threads.Limit = 0
+		}),
+		"pressed": pod(func(t *Target) { t.Controls.Memory.Limit = 1 << 29 }),
+		"short":   pod(func(t *Target) { t.Controls.CPU.PeriodMicros = 10_000 }),
+		"long":    pod(func(t *Target) { t.Controls.CPU.PeriodMicros = 1_000_000 }),
 		"v1-long": pod(func(t *Target) {
 			v1(t)
 			t.Controls.CPU.PeriodMicros = 1_000_000
@@ -147,9 +157,15 @@ func fixtures() map[string]Target {
 		"no-directory": pod(func(t *Target) { t.Instance.DataDir = "" }),
 		"no-freezer":   pod(func(t *Target) { t.Freezer = change.FileChange{} }),
 		"made-again":   pod(func(t *Target) { t.Freezer.CgroupID = 4343 }),
-		"unnumbered":   pod(func(t *Target) { t.Instance.Cgroup.ID, t.Freezer.CgroupID = 0, 0 }),
+		"unnumbered": pod(func(t *Target) {
+			t.Instance.Cgroup.ID = 0
+			t.Freezer.CgroupID = 0
+		}),
 		"no-cpu-limit": pod(func(t *Target) { t.CPUMillicores = 0 }),
-		"two-cpus":     pod(func(t *Target) { t.CPUMillicores, t.CPUs = 3000, 2 }),
+		"two-cpus": pod(func(t *Target) {
+			t.CPUMillicores = 3000
+			t.CPUs = 2
+		}),
 		"cpu-shared":   pod(func(t *Target) { t.Processor = nil }),
 		"cpus-unknown": pod(func(t *Target) { t.CPUs = 0 }),
 		"v1-cpu": pod(func(t *Target) {
@@ -167,15 +183,21 @@ func fixtures() map[string]Target {
 		"hidden-node":     pod(func(t *Target) { t.Taken = nil }),
 		"no-pod-process":  pod(func(t *Target) { t.PodProcess = 0 }),
 		"mysql-elsewhere": pod(func(t *Target) {
-			t.Instance.Engine, t.Address = state.MySQL, netip.MustParseAddrPort("10.1.2.3:3306")
+			t.Instance.Engine = state.MySQL
+			t.Address = netip.MustParseAddrPort("10.1.2.3:3306")
 		}),
-		"tidb":          pod(func(t *Target) { t.Instance.Engine = state.TiDB }),
-		"tidb-no-login": pod(func(t *Target) { t.Instance.Engine, t.Login = state.TiDB, false }),
-		"ferretdb":      pod(func(t *Target) { t.Instance.Engine = state.FerretDB }),
-		"no-login":      pod(func(t *Target) { t.Login = false }),
-		"silent":        pod(func(t *Target) { t.Address = netip.AddrPort{} }),
+		"tidb": pod(func(t *Target) { t.Instance.Engine = state.TiDB }),
+		"tidb-no-login": pod(func(t *Target) {
+			t.Instance.Engine = state.TiDB
+			t.Login = false
+		}),
+		"ferretdb": pod(func(t *Target) { t.Instance.Engine = state.FerretDB }),
+		"no-login": pod(func(t *Target) { t.Login = false }),
+		"silent":   pod(func(t *Target) { t.Address = netip.AddrPort{} }),
 		"on-host": pod(func(t *Target) {
-			t.Instance.PodUID, t.Others[1].DataDevice, t.First = "", t.Instance.DataDevice, FirstProcess{}
+			t.Instance.PodUID = ""
+			t.Others[1].DataDevice = t.Instance.DataDevice
+			t.First = FirstProcess{}
 		}),
 		"other-netns": pod(func(t *Target) { t.Others[1].NetNS = 0 }),
 	}

@@ -19,20 +19,24 @@ func FuzzPlan(f *testing.F) {
 			f.Add(k.Name, p.Name, p.Example, int64(time.Second))
 		}
 	}
+
 	f.Fuzz(func(t *testing.T, kind, name, value string, duration int64) {
 		k, err := Find(kind)
 		if err != nil {
 			return
 		}
+
 		s := example(k)
 		s.Duration = time.Duration(duration)
 		if name != "" {
 			s.Params[name] = value
 		}
+
 		changes, err := Plan(s, fixtures()["unlimited"], nil, able(), now)
 		if err != nil {
 			return
 		}
+
 		require.NotEmpty(t, changes)
 		b, err := json.Marshal(changes)
 		require.NoError(t, err)

@@ -41,8 +41,10 @@ func checkOwnMount(t Target) error {
 	in := t.Instance
 	// Outside containers, other processes share the mount, so their reads would be intercepted too.
 	if in.PodUID == "" && (t.Taken == nil || t.Taken[in.DataDevice] != "") {
-		return fmt.Errorf("the data of instance %q is on a file system that the node itself might use: move the data to a dedicated volume", in.ID)
+		return fmt.Errorf(
+			"the data of instance %q is on a file system that the node itself might use: move the data to a dedicated volume", in.ID)
 	}
+
 	for _, o := range t.Others {
 		// Each container has its own mount, even of a shared volume.
 		if o.ID != in.ID && in.PodUID == "" && o.DataDevice == in.DataDevice {

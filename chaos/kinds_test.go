@@ -49,7 +49,8 @@ func TestKinds(t *testing.T) {
 			require.Regexp(t, `^[a-z]+(-[a-z]+)*$`, k.Name)
 			require.Regexp(t, `^[A-Z].*\.$`, k.Help)
 			require.Equal(t, k.ByController, k.Needs == "", "a node has to be able to do what its agent does")
-			require.Contains(t, []Family{Net, IO, Start, Process, Clock, CPU, Memory, Threads, Disk, Connections, Custom, Locks, Node}, k.Family)
+			require.Contains(t, []Family{Net, IO, Start, Process, Clock, CPU, Memory, Threads, Disk, Connections, Custom, Locks, Node},
+				k.Family)
 			require.Contains(t, []Ending{SelfExpiring, LifetimeBound, Guarded, OneShot, SelfStarting}, k.Ending)
 			require.Positive(t, k.MaxDuration)
 			require.LessOrEqual(t, k.MaxDuration, MaxDuration)
@@ -66,10 +67,17 @@ func TestKinds(t *testing.T) {
 		})
 		t.Run(k.Name+" refuses absurd parameters by name", func(t *testing.T) {
 			for _, p := range k.Params {
-				values := []string{"", " ", "-1", "-1s", "NaN", "Inf", "1e9", "1000000h", "9999999999999999999999", "0x10", "many", "1,5.", p.Example + " ", "\x00"}
-				if p.Name == "path" { // of which a file can have any of these names
-					values = []string{"", " ", "/etc", "..", "../etc", "a/../../etc", "a//b", ".", p.Example + "/", p.Example + " ", "\x00", strings.Repeat("x", maxPath+1)}
+				values := []string{
+					"", " ", "-1", "-1s", "NaN", "Inf", "1e9", "1000000h", "9999999999999999999999", "0x10", "many", "1,5.",
+					p.Example + " ", "\x00",
 				}
+				if p.Name == "path" { // of which a file can have any of these names
+					values = []string{
+						"", " ", "/etc", "..", "../etc", "a/../../etc", "a//b", ".", p.Example + "/", p.Example + " ", "\x00",
+						strings.Repeat("x", maxPath+1),
+					}
+				}
+
 				if p.Name == "offset" { // which may be negative
 					values = slices.DeleteFunc(values, func(v string) bool { return v == "-1s" })
 				}
@@ -79,18 +87,23 @@ func TestKinds(t *testing.T) {
 				if p.Name == "command" || p.Name == "directory" { // which name something
 					values = []string{"", " ", "-1", "a/b", "Upper", "two words", "\x00", p.Example + " ", strings.Repeat("x", 64)}
 				}
+
 				if p.Name == "process" { // whose title is for the server to choose
 					values = []string{"", " ", "\x00", "a\nb", "é", p.Example + " ", strings.Repeat("x", maxTitle+1)}
 				}
 				if p.Name == "arguments" { // whose values are for the operator to judge
-					values = []string{"", " ", "=", "a", "a=", "=b", "a=b,", "a=b,a=c", "A=b", "a=\x00", "a=\xff", "a=" + strings.Repeat("x", 257)}
+					values = []string{
+						"", " ", "=", "a", "a=", "=b", "a=b,", "a=b,a=c", "A=b", "a=\x00", "a=\xff", "a=" + strings.Repeat("x", 257),
+					}
 				}
+
 				for _, absurd := range values {
 					s := example(k)
 					s.Params[p.Name] = absurd
 					require.ErrorContains(t, Validate(s), fmt.Sprintf("parameter %q of %s is %q: expected ", p.Name, k.Name, absurd))
 				}
 			}
+
 			s := example(k)
 			s.Params["odd"] = "1"
 			accepts := " accepts "
@@ -104,7 +117,8 @@ func TestKinds(t *testing.T) {
 				s := example(k)
 				delete(s.Params, p.Name)
 				if p.Required {
-					require.ErrorContains(t, Validate(s), fmt.Sprintf("%s requires the parameter %q (%s), for example %s=%s", k.Name, p.Name, p.Help, p.Name, p.Example))
+					require.ErrorContains(t, Validate(s),
+						fmt.Sprintf("%s requires the parameter %q (%s), for example %s=%s", k.Name, p.Name, p.Help, p.Name, p.Example))
 				}
 			}
 		})
@@ -183,10 +197,12 @@ func applyAndUndo(t *testing.T, k Kind) {
 		require.ErrorContains(t, err, "run pod-kill as a ChaosExperiment")
 		return
 	}
+
 	target := fixtures()["pod"]
 	if k.Name == "service-stop" {
 		target = fixtures()["service"]
 	}
+
 	n := &node{state: map[string]string{target.Freezer.Path: "0", "something else": "x"}, records: map[string][]byte{}}
 	changes, err := Plan(example(k), target, nil, able(), now)
 	require.NoError(t, err)
@@ -196,11 +212,27 @@ func applyAndUndo(t *testing.T, k Kind) {
 			n.state[c.File.Path] = "as it was"
 		}
 		require.Equal(t, k.Recoverable(), c.Class.Lasts())
-		require.Equal(t, k.Ending == Guarded, c.File != nil || c.Stall != nil || c.Process != nil || c.Command != nil || c.Table != nil || c.Service != nil, "what has no clock in the kernel is guarded")
+		require.Equal(t, k.Ending == Guarded, c.File != nil || c.Stall != nil || c.Process != nil || c.Command != nil || c.Table != nil ||
+			c.Service != nil, "what has no clock in the kernel is guarded")
 		require.Equal(t, k.Ending == LifetimeBound, c.Load != nil)
 	}
+
 	before := maps.Clone(n.state)
-	e := executor.New(map[change.Class]change.Handler{change.File: n, change.Freeze: n, change.Stall: n, change.Process: n, change.Net: n, change.IO: n, change.Clock: n, change.Signal: n, change.Load: n, change.Command: n, change.Table: n, change.Service: n, change.Machine: n}, n)
+	e := executor.New(map[change.Class]change.Handler{
+		change.File:    n,
+		change.Freeze:  n,
+		change.Stall:   n,
+		change.Process: n,
+		change.Net:     n,
+		change.IO:      n,
+		change.Clock:   n,
+		change.Signal:  n,
+		change.Load:    n,
+		change.Command: n,
+		change.Table:   n,
+		change.Service: n,
+		change.Machine: n,
+	}, n)
 	require.NoError(t, e.Apply(t.Context(), op, true))
 	require.NotEqual(t, before, n.state, "the fault does something")
 	require.Len(t, n.records, 1)
@@ -222,9 +254,11 @@ func TestPlansAreBounded(t *testing.T) {
 			// What is a statement is for the engine to say, which directories there are for the policy,
 			// and which processes for the server.
 			if p.Name != "statement" && p.Name != "directory" && p.Name != "process" && rapid.Bool().Draw(t, "set") {
-				s.Params[p.Name] = rapid.OneOf(rapid.String(), rapid.StringMatching(`[0-9]{1,4}(\.[0-9]{1,5})?(ms|s|us)?`), rapid.Just("read")).Draw(t, p.Name)
+				s.Params[p.Name] = rapid.OneOf(rapid.String(), rapid.StringMatching(`[0-9]{1,4}(\.[0-9]{1,5})?(ms|s|us)?`),
+					rapid.Just("read")).Draw(t, p.Name)
 			}
 		}
+
 		target := fixtures()["unlimited"]
 		if k.Name == "service-stop" {
 			target = fixtures()["service"]
@@ -232,6 +266,7 @@ func TestPlansAreBounded(t *testing.T) {
 		if k.Name == "connection-flood" {
 			target = fixtures()["redis"] // PostgreSQL does not take as many
 		}
+
 		changes, err := Plan(s, target, nil, able(), now)
 		require.Equal(t, Validate(s) == nil, err == nil, "this target takes every valid fault")
 		if err != nil {
@@ -240,6 +275,7 @@ func TestPlansAreBounded(t *testing.T) {
 		if !k.WholeNode() {
 			require.Len(t, changes, 1)
 		}
+
 		again, err := Plan(s, target, nil, able(), now)
 		require.NoError(t, err)
 		require.Equal(t, changes, again)
@@ -252,7 +288,8 @@ func TestPlansAreBounded(t *testing.T) {
 			require.Equal(t, now+s.Duration, c.Net.Deadline)
 			require.LessOrEqual(t, c.Net.Jitter, c.Net.Delay)
 			require.NotContains(t, c.String(), "leave packets unchanged")
-			require.LessOrEqual(t, max(c.Net.LossPPM, c.Net.DuplicatePPM, c.Net.ReorderPPM, c.Net.CorruptPPM, c.Net.SentPPM, c.Net.SpoiltPPM), uint32(1_000_000))
+			require.LessOrEqual(t, max(c.Net.LossPPM, c.Net.DuplicatePPM, c.Net.ReorderPPM, c.Net.CorruptPPM, c.Net.SentPPM,
+				c.Net.SpoiltPPM), uint32(1_000_000))
 		case change.IO:
 			want := target.Instance.Cgroup.ID
 			if c.IO.Start {
@@ -271,7 +308,8 @@ func TestPlansAreBounded(t *testing.T) {
 			require.Equal(t, target.Freezer, *c.File)
 			require.LessOrEqual(t, s.Duration, maxFreeze)
 		case change.Process:
-			require.Equal(t, TitledProcess{4712, 816, "postgres: checkpointer"}, TitledProcess{c.Process.PID, c.Process.Started, c.Process.Title})
+			require.Equal(t, TitledProcess{4712, 816, "postgres: checkpointer"},
+				TitledProcess{c.Process.PID, c.Process.Started, c.Process.Title})
 		case change.Stall:
 			require.Equal(t, target.Freezer, c.Stall.File)
 			require.Positive(t, c.Stall.For)
@@ -356,10 +394,12 @@ func TestValidate(t *testing.T) {
 		edit func(*Spec)
 		want string
 	}{
-		"no uid":            {func(s *Spec) { s.UID = "" }, "the fault has no uid"},
-		"no instance":       {func(s *Spec) { s.Instance = "" }, "no instance is specified"},
-		"no kind":           {func(s *Spec) { s.Kind = "" }, `unknown fault "": valid faults are net-delay, net-loss, `},
-		"a lone fsync":      {func(s *Spec) { s.Kind = "fsync-error" }, `fault "fsync-error" is not supported: failing only fsync requires a kernel`},
+		"no uid":      {func(s *Spec) { s.UID = "" }, "the fault has no uid"},
+		"no instance": {func(s *Spec) { s.Instance = "" }, "no instance is specified"},
+		"no kind":     {func(s *Spec) { s.Kind = "" }, `unknown fault "": valid faults are net-delay, net-loss, `},
+		"a lone fsync": {
+			func(s *Spec) { s.Kind = "fsync-error" }, `fault "fsync-error" is not supported: failing only fsync requires a kernel`,
+		},
 		"no duration":       {func(s *Spec) { s.Duration = 0 }, "invalid duration 0s: specify a duration above 0"},
 		"negative duration": {func(s *Spec) { s.Duration = -time.Second }, "invalid duration -1s"},
 		"long duration":     {func(s *Spec) { s.Duration = time.Hour + 1 }, "is too long: the maximum for net-delay is 1h0m0s"},
@@ -370,6 +410,7 @@ func TestValidate(t *testing.T) {
 			require.ErrorContains(t, Validate(s), tt.want)
 		})
 	}
+
 	t.Run("everything that is wrong is said at once", func(t *testing.T) {
 		err := Validate(Spec{Kind: "net-delay", Params: map[string]string{"jitter": "x", "odd": ""}})
 		for _, want := range []string{"no uid", "no instance", "duration 0s", `"delay"`, `"jitter"`, `"odd"`} {
@@ -385,9 +426,11 @@ func TestValidate(t *testing.T) {
 	t.Run("a whole node is broken alone", func(t *testing.T) {
 		other := []state.Fault{{UID: "u0", Kind: base.Kind, Instance: "prod/db-1/postgres", Phase: state.FaultActive}}
 		s := base
-		s.Kind, s.Params = "node-restart", nil
+		s.Kind = "node-restart"
+		s.Params = nil
 		_, err := Plan(s, fixtures()["pod"], other, able(), now)
-		require.ErrorContains(t, err, `fault "u0" (net-delay on "prod/db-1/postgres") is active on this node, and a node fault cannot run with any other fault`)
+		require.ErrorContains(t, err,
+			`fault "u0" (net-delay on "prod/db-1/postgres") is active on this node, and a node fault cannot run with any other fault`)
 		other[0].Kind = "node-isolate"
 		_, err = Plan(base, fixtures()["pod"], other, able(), now)
 		require.ErrorContains(t, err, `fault "u0" (node-isolate on "prod/db-1/postgres") is active on this node`)

@@ -16,7 +16,12 @@ func memoryLoad() Kind {
 		Ending:      LifetimeBound,
 		MaxDuration: MaxDuration,
 		Params: []Param{
-			{Name: "percent", Help: "target memory usage as a percentage of the pod's memory limit, from 0.0001 to 100", Default: "95", Example: "90"},
+			{
+				Name:    "percent",
+				Help:    "target memory usage as a percentage of the pod's memory limit, from 0.0001 to 100",
+				Default: "95",
+				Example: "90",
+			},
 			{Name: "free", Help: "minimum memory to leave free, from 0 to 1024Ti", Default: "64Mi", Example: "256Mi"},
 		},
 		plan: planMemoryLoad,

@@ -19,7 +19,12 @@ func memoryPressure() Kind {
 		Ending:      Guarded,
 		MaxDuration: MaxDuration,
 		Params: []Param{
-			{Name: "percent", Help: "percentage of its current memory usage, including page cache, that the instance keeps, from 50 to 99", Default: "80", Example: "70"},
+			{
+				Name:    "percent",
+				Help:    "percentage of its current memory usage, including page cache, that the instance keeps, from 50 to 99",
+				Default: "80",
+				Example: "70",
+			},
 		},
 		plan: planMemoryPressure,
 	}
@@ -32,6 +37,7 @@ func planMemoryPressure(p *params) build {
 		if c.Err != nil {
 			return nil, fmt.Errorf("cannot apply memory pressure to instance %q: %w", t.Instance.ID, c.Err)
 		}
+
 		// Round to a multiple of every page size, so that the kernel reports exactly the written value.
 		const page = 64 << 10
 		high := c.Used / 100 * percent / page * page
@@ -39,6 +45,7 @@ func planMemoryPressure(p *params) build {
 			return nil, fmt.Errorf("instance %q uses %s of memory and is already limited to %s, so a limit of %d%% of its usage has no effect",
 				t.Instance.ID, units.RoundedBytes(c.Used, 2), units.RoundedBytes(c.Limit, 2), percent)
 		}
+
 		c.File.New = strconv.FormatInt(high, 10)
 		return []change.Change{{Class: change.File, File: &c.File}}, nil
 	}

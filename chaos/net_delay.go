@@ -29,7 +29,12 @@ func netDelay() Kind {
 		MaxDuration: MaxDuration,
 		Params: append([]Param{
 			{Name: "delay", Help: "latency added to every packet, from 1µs to 1m", Required: true, Example: "100ms"},
-			{Name: "jitter", Help: "random variation of the delay in either direction, at most equal to the delay", Default: "0s", Example: "10ms"},
+			{
+				Name:    "jitter",
+				Help:    "random variation of the delay in either direction, at most equal to the delay",
+				Default: "0s",
+				Example: "10ms",
+			},
 			{Name: "direction", Help: "packets to delay: to (incoming), from (outgoing) or both", Default: "to", Example: "from"},
 		}, trafficParams()...),
 		plan: planNetDelay,

@@ -8,8 +8,9 @@ import (
 
 func netImpair() Kind {
 	return Kind{
-		Name:        "net-impair",
-		Help:        "Combines delay, loss, duplication, corruption, reordering and a bandwidth limit on the instance's incoming packets." + drainHelp,
+		Name: "net-impair",
+		Help: "Combines delay, loss, duplication, corruption, reordering and a bandwidth limit on the instance's incoming packets." +
+			drainHelp,
 		Family:      Net,
 		Symptom:     LostRequests,
 		actions:     []action{holdPackets, losePackets, refuseConnections, answerDNS},
@@ -18,11 +19,26 @@ func netImpair() Kind {
 		MaxDuration: MaxDuration,
 		Params: append([]Param{
 			{Name: "delay", Help: "latency added to every packet, from 1µs to 1m, or none", Default: none, Usual: true, Example: "50ms"},
-			{Name: "jitter", Help: "random variation of the delay in either direction, at most equal to the delay", Default: "0s", Example: "5ms"},
+			{
+				Name:    "jitter",
+				Help:    "random variation of the delay in either direction, at most equal to the delay",
+				Default: "0s",
+				Example: "5ms",
+			},
 			{Name: "loss", Help: "percentage of packets to drop, from 0.0001 to 100, or none", Default: none, Usual: true, Example: "1"},
 			{Name: "duplicate", Help: "percentage of packets to duplicate, from 0.0001 to 100, or none", Default: none, Example: "1"},
-			{Name: "corrupt", Help: "percentage of packets in which one bit is flipped, from 0.0001 to 100, or none", Default: none, Example: "0.1"},
-			{Name: "reorder", Help: "percentage of packets that overtake the delayed packets, from 0.0001 to 100, or none", Default: none, Example: "25"},
+			{
+				Name:    "corrupt",
+				Help:    "percentage of packets in which one bit is flipped, from 0.0001 to 100, or none",
+				Default: none,
+				Example: "0.1",
+			},
+			{
+				Name:    "reorder",
+				Help:    "percentage of packets that overtake the delayed packets, from 0.0001 to 100, or none",
+				Default: none,
+				Example: "25",
+			},
 			{Name: "rate", Help: "maximum bytes per second, from 1Ki to 100Gi, or none", Default: none, Example: "1Mi"},
 		}, trafficParams()...),
 		plan: planNetImpair,
@@ -34,6 +50,7 @@ func planNetImpair(p *params) build {
 	if p.given("delay") {
 		r.Delay = p.duration("delay", minDelay, maxDelay)
 	}
+
 	r.Jitter = p.jitter(r.Delay)
 	share := func(name string) uint32 {
 		if !p.given(name) {
@@ -41,10 +58,14 @@ func planNetImpair(p *params) build {
 		}
 		return p.percent(name)
 	}
-	r.LossPPM, r.DuplicatePPM, r.CorruptPPM, r.ReorderPPM = share("loss"), share("duplicate"), share("corrupt"), share("reorder")
+	r.LossPPM = share("loss")
+	r.DuplicatePPM = share("duplicate")
+	r.CorruptPPM = share("corrupt")
+	r.ReorderPPM = share("reorder")
 	if p.given("rate") {
 		r.BytesPerSecond = p.bandwidth("rate")
 	}
+
 	switch {
 	case len(p.errs) > 0:
 	case r.Delay == 0 && (r.Jitter > 0 || r.ReorderPPM > 0):

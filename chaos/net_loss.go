@@ -33,7 +33,8 @@ func (p *params) lossRule(ppm uint32) change.NetRule {
 		r.LossPPM = ppm
 	}
 	if direction != "to" {
-		r.Sent, r.SentPPM = change.Drop, ppm
+		r.Sent = change.Drop
+		r.SentPPM = ppm
 	}
 	return r
 }

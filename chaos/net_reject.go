@@ -32,7 +32,12 @@ func netReset() Kind {
 		Ending:      SelfExpiring,
 		MaxDuration: MaxDuration,
 		Params: append([]Param{
-			{Name: "percent", Help: "percentage of the instance's outgoing packets to replace with a TCP reset, from 0.0001 to 100", Default: "100", Example: "1"},
+			{
+				Name:    "percent",
+				Help:    "percentage of the instance's outgoing packets to replace with a TCP reset, from 0.0001 to 100",
+				Default: "100",
+				Example: "1",
+			},
 		}, trafficParams()...),
 		plan: func(p *params) build {
 			return netRule(p, change.NetRule{Sent: change.Reset, SentPPM: p.percent("percent")})

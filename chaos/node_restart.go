@@ -17,7 +17,12 @@ const RestartWithoutSync = "node-restart-no-sync"
 const unflushedDamage = "With sync=false, every pod on the node and the node itself lose their unflushed writes. " + riskDamage
 
 func unflushedParam() Param {
-	return Param{Name: "accept", Help: "damage to allow sync=false, which can permanently damage the files of every pod on the node, and databases that are not verified to recover with their data; otherwise none", Default: "none", Example: damage}
+	return Param{
+		Name:    "accept",
+		Help:    "damage to allow sync=false, which can permanently damage the files of every pod on the node, and databases that are not verified to recover with their data; otherwise none",
+		Default: "none",
+		Example: damage,
+	}
 }
 
 func nodeRestart() Kind {
@@ -32,7 +37,12 @@ func nodeRestart() Kind {
 		Ends:        EndsNode,
 		MaxDuration: MaxDuration,
 		Params: []Param{
-			{Name: "sync", Help: "true to sync file systems first, or false to lose unflushed writes; false requires accept=damage and a node that allows " + RestartWithoutSync, Default: "true", Example: "false"},
+			{
+				Name:    "sync",
+				Help:    "true to sync file systems first, or false to lose unflushed writes; false requires accept=damage and a node that allows " + RestartWithoutSync,
+				Default: "true",
+				Example: "false",
+			},
 			unflushedParam(),
 		},
 		plan: planRestart,
@@ -42,7 +52,8 @@ func nodeRestart() Kind {
 func planRestart(p *params) build {
 	noSync := p.choice("sync", "true", "false") == "false"
 	if accept := p.choice("accept", "none", damage); noSync && accept == "none" {
-		p.errs = append(p.errs, errors.New("node-restart with sync=false loses the unflushed writes of every pod on the node: set accept=damage to confirm"))
+		p.errs = append(p.errs,
+			errors.New("node-restart with sync=false loses the unflushed writes of every pod on the node: set accept=damage to confirm"))
 	}
 	return planMachine(change.MachineStop{NoSync: noSync})(p)
 }

@@ -34,11 +34,13 @@ func newParams(k Kind, given map[string]string) *params {
 		case ok:
 			p.values[d.Name] = value
 		case d.Required:
-			p.errs = append(p.errs, fmt.Errorf("%s requires the parameter %q (%s), for example %s=%s", k.Name, d.Name, d.Help, d.Name, d.Example))
+			p.errs = append(p.errs,
+				fmt.Errorf("%s requires the parameter %q (%s), for example %s=%s", k.Name, d.Name, d.Help, d.Name, d.Example))
 		default:
 			p.values[d.Name] = d.Default
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		switch {
 		case slices.Contains(known, name):

@@ -11,13 +11,17 @@ func (p *params) size(name string) int64 {
 	if !ok {
 		return 0
 	}
+
 	const maxSize = 1 << 50
-	digits, shift := value, 0
+	digits := value
+	shift := 0
 	for i, unit := range []string{"Ki", "Mi", "Gi", "Ti"} {
 		if number, ok := strings.CutSuffix(value, unit); ok {
-			digits, shift = number, 10*(i+1)
+			digits = number
+			shift = 10 * (i + 1)
 		}
 	}
+
 	n, err := strconv.ParseUint(digits, 10, 63)
 	if err != nil || n > maxSize>>shift {
 		p.malformed(name, "a size such as 64Mi or 1048576, from 0 to 1024Ti")

@@ -90,6 +90,7 @@ func planned(t *testing.T, words []string) string {
 			spec.Params[name] = value
 		}
 	}
+
 	changes, err := Plan(spec, target, active, caps, now)
 	if err != nil {
 		var out strings.Builder
@@ -98,6 +99,7 @@ func planned(t *testing.T, words []string) string {
 		}
 		return out.String()
 	}
+
 	var out strings.Builder
 	for _, c := range changes {
 		fmt.Fprintln(&out, c.Describe(time.Unix(0, 0))+startTick(c))
@@ -119,7 +121,10 @@ func startTick(c change.Change) string {
 }
 
 func TestLoadsAreToldOfADataDirectoryInWhichTheServerDoesNotWork(t *testing.T) {
-	for kind, plan := range map[string]build{"disk-fill": planDiskFill(&params{values: map[string]string{"free": "0"}}), "io-hang": planIOHang(nil)} {
+	for kind, plan := range map[string]build{
+		"disk-fill": planDiskFill(&params{values: map[string]string{"free": "0"}}),
+		"io-hang":   planIOHang(nil),
+	} {
 		for name, elsewhere := range map[string]bool{"pod": false, "tikv": true} {
 			target := fixtures()[name]
 			changes, err := plan(target, time.Hour)

@@ -19,7 +19,12 @@ func podKill() Kind {
 		graceful:     true,
 		MaxDuration:  MaxDuration,
 		Params: []Param{
-			{Name: "grace", Help: "termination grace period, from 1s to 1h, or as-it-is to use the pod's setting", Default: asItIs, Example: "30s"},
+			{
+				Name:    "grace",
+				Help:    "termination grace period, from 1s to 1h, or as-it-is to use the pod's setting",
+				Default: asItIs,
+				Example: "30s",
+			},
 			{Name: "unowned", Help: "yes to also delete pods that have no owner to recreate them", Default: "no", Example: "yes"},
 			riskParam(),
 		},
@@ -33,6 +38,7 @@ func planPodKill(p *params) build {
 	}
 	p.choice("unowned", "no", "yes")
 	return func(Target, time.Duration) ([]change.Change, error) {
-		return nil, errors.New("the agent cannot delete pods because it does not write to the API server: run pod-kill as a ChaosExperiment")
+		return nil, errors.New(
+			"the agent cannot delete pods because it does not write to the API server: run pod-kill as a ChaosExperiment")
 	}
 }

@@ -29,11 +29,13 @@ func planPortOccupied(*params) build {
 			return nil, fmt.Errorf("the listen port of instance %q is unknown: retry after the next discovery scan", in.ID)
 		}
 		if in.PodUID == "" || t.PodProcess == 0 || in.HostNetwork {
-			return nil, fmt.Errorf("instance %q is not in a pod with its own network namespace, which this fault requires: choose another instance", in.ID)
+			return nil, fmt.Errorf(
+				"instance %q is not in a pod with its own network namespace, which this fault requires: choose another instance", in.ID)
 		}
 		if slices.Contains(in.PIDs, t.PodProcess) || t.PodProcess == in.MainPID {
 			return nil, fmt.Errorf("the pod of instance %q has no sandbox process that outlives the server, so the fault cannot keep the port: use start-denied", in.ID)
 		}
+
 		return []change.Change{{Class: change.Load, Load: &change.LoadRule{
 			Resource: change.Port,
 			PID:      in.MainPID, Life: t.PodProcess,

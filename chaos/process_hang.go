@@ -52,12 +52,15 @@ func planProcessHang(p *params) build {
 	if given && (len(text) > maxTitle || !titleText.MatchString(text)) {
 		p.malformed("process", fmt.Sprintf("up to %d printable characters", maxTitle))
 	}
+
 	return func(t Target, _ time.Duration) ([]change.Change, error) {
 		one, err := t.process(text)
 		if err != nil {
 			return nil, err
 		}
-		return []change.Change{{Class: change.Process, Process: &change.ProcessStop{PID: one.PID, Started: one.Started, Title: one.Title}}}, nil
+		return []change.Change{
+			{Class: change.Process, Process: &change.ProcessStop{PID: one.PID, Started: one.Started, Title: one.Title}},
+		}, nil
 	}
 }
 
@@ -70,6 +73,7 @@ func (t Target) process(text string) (TitledProcess, error) {
 	if len(all) < 2 {
 		return TitledProcess{}, fmt.Errorf("instance %q has only its main process: use freeze to suspend the whole instance", t.Instance.ID)
 	}
+
 	named := func(is func(title string) bool) []TitledProcess {
 		return slices.DeleteFunc(slices.Clone(all), func(p TitledProcess) bool { return !is(p.Title) })
 	}
@@ -77,13 +81,16 @@ func (t Target) process(text string) (TitledProcess, error) {
 	if len(found) == 0 {
 		found = named(func(title string) bool { return strings.Contains(title, text) })
 	}
+
 	switch len(found) {
 	case 1:
 		return found[0], nil
 	case 0:
 		return TitledProcess{}, fmt.Errorf("no process of instance %q matches %q: its processes are %s", t.Instance.ID, text, titles(all))
 	}
-	return TitledProcess{}, fmt.Errorf("%d processes of instance %q match %q: specify one of %s", len(found), t.Instance.ID, text, titles(found))
+
+	return TitledProcess{}, fmt.Errorf("%d processes of instance %q match %q: specify one of %s", len(found), t.Instance.ID, text,
+		titles(found))
 }
 
 // titles lists processes for an error.

@@ -8,7 +8,9 @@ import (
 
 // signals lists the signals that terminate a server or that it can handle. Stop signals are excluded,
 // because nothing would resume the server.
-var signals = []string{"KILL", "TERM", "INT", "QUIT", "ABRT", "SEGV", "BUS", "FPE", "ILL", "PIPE", "ALRM", "XCPU", "XFSZ", "HUP", "USR1", "USR2"}
+var signals = []string{
+	"KILL", "TERM", "INT", "QUIT", "ABRT", "SEGV", "BUS", "FPE", "ILL", "PIPE", "ALRM", "XCPU", "XFSZ", "HUP", "USR1", "USR2",
+}
 
 func processKill() Kind {
 	return Kind{
@@ -21,7 +23,12 @@ func processKill() Kind {
 		Ends:        EndsServer,
 		MaxDuration: MaxDuration,
 		Params: []Param{
-			{Name: "signal", Help: "signal to send: KILL, TERM, INT, QUIT, ABRT, SEGV, BUS, FPE, ILL, PIPE, ALRM, XCPU, XFSZ, HUP, USR1 or USR2; the last three make some servers reload settings or reopen logs, and terminate others", Default: "KILL", Example: "TERM"},
+			{
+				Name:    "signal",
+				Help:    "signal to send: KILL, TERM, INT, QUIT, ABRT, SEGV, BUS, FPE, ILL, PIPE, ALRM, XCPU, XFSZ, HUP, USR1 or USR2; the last three make some servers reload settings or reopen logs, and terminate others",
+				Default: "KILL",
+				Example: "TERM",
+			},
 			riskParam(),
 		},
 		plan: planProcessKill,
@@ -35,6 +42,8 @@ func planProcessKill(p *params) build {
 		if err := checkMainProcess(in); err != nil {
 			return nil, err
 		}
-		return []change.Change{{Class: change.Signal, Signal: &change.SignalSent{PID: in.MainPID, Started: in.MainStarted, Signal: signal}}}, nil
+		return []change.Change{
+			{Class: change.Signal, Signal: &change.SignalSent{PID: in.MainPID, Started: in.MainStarted, Signal: signal}},
+		}, nil
 	}
 }

@@ -15,10 +15,12 @@ func checkProxy(t Target, r change.NetRule) error {
 	if t.ProxyPorts == nil || r.Statement == "" && !slices.ContainsFunc(t.Instance.ClientPorts(), selected) {
 		return nil
 	}
+
 	ports, err := t.ProxyPorts(r.Peers)
 	if err != nil {
 		return fmt.Errorf("list the connections of instance %q: %w", t.Instance.ID, err)
 	}
+
 	advice := "use a network fault without ports, such as net-delay, or connect the clients directly"
 	if r.Statement == "" {
 		ports = slices.DeleteFunc(ports, selected)
@@ -27,6 +29,7 @@ func checkProxy(t Target, r change.NetRule) error {
 	if len(ports) == 0 {
 		return nil
 	}
+
 	list := strings.ReplaceAll(strings.Trim(fmt.Sprint(ports), "[]"), " ", ", ")
 	return fmt.Errorf("clients appear to reach instance %q over loopback, through a service mesh or local proxy (port %s), "+
 		"so the fault could miss them: %s", t.Instance.ID, list, advice)

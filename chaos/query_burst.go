@@ -44,6 +44,7 @@ func planQueryBurst(p *params) build {
 		if heavy && t.CPUMillicores == 0 {
 			return nil, fmt.Errorf("instance %q has no CPU limit, so heavy statements would take CPU time from the rest of the node: set a CPU limit, or use weight=light", t.Instance.ID)
 		}
+
 		return []change.Change{{Class: change.Load, Load: &change.LoadRule{
 			Resource: change.Statements,
 			PID:      t.Instance.MainPID, Life: t.Instance.MainPID,

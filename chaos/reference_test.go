@@ -13,7 +13,10 @@ import (
 )
 
 func TestReferenceDocs(t *testing.T) {
-	const path, marker = "../docs/reference/faults.md", "<!-- Generated below this line by make generate. -->\n"
+	const (
+		path   = "../docs/reference/faults.md"
+		marker = "<!-- Generated below this line by make generate. -->\n"
+	)
 	have, err := os.ReadFile(path)
 	require.NoError(t, err)
 	intro, _, found := strings.Cut(string(have), marker)
@@ -56,6 +59,7 @@ func writeKindSection(b *strings.Builder, k Kind) {
 	if len(k.Params) > 0 {
 		b.WriteString("\n| Parameter | Default | Example | Description |\n|---|---|---|---|\n")
 	}
+
 	for _, p := range k.Params {
 		value := "-"
 		if p.Required {

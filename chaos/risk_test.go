@@ -12,7 +12,11 @@ import (
 )
 
 func TestRisks(t *testing.T) {
-	const safe, unverified, known = "safe", "unverified", "known"
+	const (
+		safe       = "safe"
+		unverified = "unverified"
+		known      = "known"
+	)
 	for _, c := range []struct {
 		kind   string
 		engine state.Engine
@@ -71,6 +75,7 @@ func TestEveryKindIsClassified(t *testing.T) {
 		accepts := slices.ContainsFunc(k.Params, func(p Param) bool { return p.Name == "accept" })
 		require.NotEqual(t, slices.Contains(harmless, k.Name), accepts, k.Name)
 	}
+
 	for _, f := range state.Engines() {
 		d := f.Engine.Description()
 		for _, name := range slices.AppendSeq(slices.Concat(d.RecoversFrom, d.RecoversOnTemporaryFiles), maps.Keys(d.DamagingFaults)) {

@@ -24,7 +24,12 @@ func schedulingDelay() Kind {
 		MaxDuration: MaxDuration,
 		Params: []Param{
 			{Name: "delay", Help: "length of each pause, from 10ms to 1s", Required: true, Example: "50ms"},
-			{Name: "every", Help: "interval between the starts of two pauses, from twice the delay to 10s", Required: true, Example: "500ms"},
+			{
+				Name:     "every",
+				Help:     "interval between the starts of two pauses, from twice the delay to 10s",
+				Required: true,
+				Example:  "500ms",
+			},
 		},
 		plan: planSchedulingDelay,
 	}

@@ -33,7 +33,9 @@ func planServiceStop(*params) build {
 		if err != nil {
 			return nil, err
 		}
-		return []change.Change{{Class: change.Service, Service: &change.ServiceStop{Unit: unit, Group: t.Instance.Cgroup.Path, Deadline: deadline}}}, nil
+		return []change.Change{
+			{Class: change.Service, Service: &change.ServiceStop{Unit: unit, Group: t.Instance.Cgroup.Path, Deadline: deadline}},
+		}, nil
 	}
 }
 
@@ -50,6 +52,7 @@ func serviceOf(in state.Instance) (string, error) {
 	if in.PodUID != "" {
 		return "", fmt.Errorf("instance %q runs in a pod, not as a systemd service: use container-kill or start-denied", in.ID)
 	}
+
 	parts := strings.Split(strings.TrimPrefix(in.Cgroup.Path, "/"), "/")
 	unit := parts[len(parts)-1]
 	name, ok := strings.CutSuffix(unit, ".service")
@@ -57,8 +60,10 @@ func serviceOf(in state.Instance) (string, error) {
 		ok = ok && strings.HasSuffix(above, ".slice")
 	}
 	if !ok || name == "" || parts[0] != "system.slice" {
-		return "", fmt.Errorf("instance %q is not a systemd service: its cgroup is %q, not /system.slice/NAME.service", in.ID, in.Cgroup.Path)
+		return "", fmt.Errorf("instance %q is not a systemd service: its cgroup is %q, not /system.slice/NAME.service", in.ID,
+			in.Cgroup.Path)
 	}
+
 	// Ignore the instance name of a template unit.
 	base, _, _ := strings.Cut(name, "@")
 	if slices.Contains(criticalServices, base) || strings.HasPrefix(base, "systemd-") || strings.HasPrefix(base, "mooring") {

@@ -75,13 +75,17 @@ func checkPlaintextClients(t Target) error {
 // wire protocol.
 func statementRule(p *params, r change.NetRule) build {
 	r.Statement = p.statement("statement")
-	r.Peers, r.Ports = p.peers("peers"), p.ports("ports")
+	r.Peers = p.peers("peers")
+	r.Ports = p.ports("ports")
 	return func(t Target, deadline time.Duration) ([]change.Change, error) {
 		r := r
-		r.Protocol, r.Server = string(t.Instance.Engine.Wire()), t.Instance.ID
+		r.Protocol = string(t.Instance.Engine.Wire())
+		r.Server = t.Instance.ID
 		if r.Protocol == "" {
-			return nil, fmt.Errorf("cannot match statements of instance %q: the wire protocol of engine %q is not supported", t.Instance.ID, t.Instance.Engine)
+			return nil, fmt.Errorf("cannot match statements of instance %q: the wire protocol of engine %q is not supported", t.Instance.ID,
+				t.Instance.Engine)
 		}
+
 		expression, err := sqlmatch.Expression(sqlmatch.Protocol(r.Protocol), r.Statement)
 		var a *sqlmatch.Automaton
 		if err == nil {
@@ -103,6 +107,7 @@ func (p *params) statement(name string) string {
 	if !ok {
 		return ""
 	}
+
 	var why error
 	for _, protocol := range []sqlmatch.Protocol{sqlmatch.Redis, sqlmatch.MongoDB, sqlmatch.MySQL, sqlmatch.PostgreSQL} {
 		_, why = sqlmatch.Expression(protocol, value)
@@ -110,6 +115,7 @@ func (p *params) statement(name string) string {
 			return strings.TrimSpace(value)
 		}
 	}
+
 	p.malformed(name, "the text of a statement, such as select * from accounts where id = ?; "+why.Error())
 	return ""
 }

@@ -29,7 +29,12 @@ func tableLock() Kind {
 		Ending:      LifetimeBound,
 		MaxDuration: maxFreeze,
 		Params: []Param{
-			{Name: "table", Help: "schema and table name, spelled as on the server; for PostgreSQL, in the probe's database", Required: true, Example: "public.orders"},
+			{
+				Name:     "table",
+				Help:     "schema and table name, spelled as on the server; for PostgreSQL, in the probe's database",
+				Required: true,
+				Example:  "public.orders",
+			},
 			{Name: "blocks", Default: "writes", Example: "all", Help: "statements to block: writes (including SELECT FOR UPDATE) or all; " +
 				"all is rejected for PostgreSQL with replicas, and for MySQL and MariaDB tables with triggers. " +
 				"TiDB always uses rows, which blocks changes to existing rows on all its servers, but not inserts"},
@@ -45,10 +50,13 @@ func planTableLock(p *params) build {
 		if err := checkLogin(t); err != nil {
 			return nil, err
 		}
+
 		engine := t.Instance.Engine.Description()
 		if len(engine.SystemSchemas) == 0 {
-			return nil, fmt.Errorf("instance %q runs %s, which has no tables to lock: use statement-delay", t.Instance.ID, t.Instance.Engine)
+			return nil, fmt.Errorf("instance %q runs %s, which has no tables to lock: use statement-delay", t.Instance.ID,
+				t.Instance.Engine)
 		}
+
 		switch {
 		case engine.RowLocksOnly && blocks != "rows" && p.explicit["blocks"] != "":
 			return nil, fmt.Errorf("instance %q runs %s, which has no lock that makes inserts or reads wait: "+
@@ -60,6 +68,7 @@ func planTableLock(p *params) build {
 		if slices.Contains(engine.SystemSchemas, strings.ToLower(schema)) {
 			return nil, fmt.Errorf("%q is a system schema, and locking its tables would block the whole server: choose an application table, or use freeze", schema)
 		}
+
 		return []change.Change{{Class: change.Load, Load: &change.LoadRule{
 			Resource: change.Lock,
 			PID:      t.Instance.MainPID, Life: t.Instance.MainPID,
@@ -75,6 +84,7 @@ func (p *params) table(name string) (schema, table string) {
 	if !ok {
 		return "", "" // newParams has reported the missing value
 	}
+
 	schema, table, _ = strings.Cut(value, ".")
 	for _, n := range []string{schema, table} {
 		odd := strings.ContainsFunc(n, func(r rune) bool { return r == '.' || r == utf8.RuneError || !unicode.IsPrint(r) })

@@ -10,8 +10,10 @@ import (
 func (k Kind) checkTarget(t Target) error {
 	in := t.Instance
 	if in.Cgroup.Shared != "" {
-		return fmt.Errorf("instance %q shares its cgroup %q (%s): run it in its own container or service", in.ID, in.Cgroup.Path, in.Cgroup.Shared)
+		return fmt.Errorf("instance %q shares its cgroup %q (%s): run it in its own container or service", in.ID, in.Cgroup.Path,
+			in.Cgroup.Shared)
 	}
+
 	switch k.Family {
 	case Net:
 		if err := checkNetTarget(in, t.Others); err != nil || !k.forStatement() {
@@ -75,6 +77,7 @@ func checkFreezer(t Target) error {
 	if in.Cgroup.Version == 2 && t.Freezer.CgroupID != in.Cgroup.ID {
 		return fmt.Errorf("the cgroup of instance %q was recreated after the instance was discovered: retry in a few seconds", in.ID)
 	}
+
 	// On cgroup v1, each controller has its own hierarchy. A freezer cgroup with a different path can
 	// contain other processes.
 	if own := in.Cgroup.Paths["freezer"]; in.Cgroup.Version == 1 && own != in.Cgroup.Path {

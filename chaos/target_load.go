@@ -36,10 +36,12 @@ type Charge struct {
 // checkCPULimit requires a dedicated CPU cgroup with a limit, so that the load cannot starve other workloads.
 func checkCPULimit(t Target) error {
 	if len(t.Processor) == 0 {
-		return fmt.Errorf("instance %q shares its CPU cgroup, so the load would take CPU time from other processes: run it in a container", t.Instance.ID)
+		return fmt.Errorf("instance %q shares its CPU cgroup, so the load would take CPU time from other processes: run it in a container",
+			t.Instance.ID)
 	}
 	if t.CPUMillicores == 0 {
-		return fmt.Errorf("instance %q has no CPU limit, so the load would take CPU time from the rest of the node: set a CPU limit", t.Instance.ID)
+		return fmt.Errorf("instance %q has no CPU limit, so the load would take CPU time from the rest of the node: set a CPU limit",
+			t.Instance.ID)
 	}
 	if t.CPUs == 0 {
 		return fmt.Errorf("the allowed CPUs of instance %q are unknown: retry after the next discovery scan", t.Instance.ID)

@@ -18,7 +18,12 @@ func threadLimit() Kind {
 		Ending:      Guarded,
 		MaxDuration: MaxDuration,
 		Params: []Param{
-			{Name: "spare", Help: "number of additional threads allowed, from 0 to 100000; each exec probe in the container needs a few", Default: "0", Example: "5"},
+			{
+				Name:    "spare",
+				Help:    "number of additional threads allowed, from 0 to 100000; each exec probe in the container needs a few",
+				Default: "0",
+				Example: "5",
+			},
 			exitParam(),
 		},
 		plan: planThreadLimit,

@@ -24,7 +24,12 @@ const (
 // connections.
 func trafficParams() []Param {
 	return []Param{
-		{Name: "peers", Help: "comma-separated peer addresses and CIDR ranges, or any", Default: anyTraffic, Example: "10.1.0.0/16,10.2.3.4"},
+		{
+			Name:    "peers",
+			Help:    "comma-separated peer addresses and CIDR ranges, or any",
+			Default: anyTraffic,
+			Example: "10.1.0.0/16,10.2.3.4",
+		},
 		{Name: "ports", Help: "comma-separated source or destination ports, or any", Default: anyTraffic, Example: "5432"},
 	}
 }
@@ -32,7 +37,8 @@ func trafficParams() []Param {
 // netRule returns a builder that applies r to the target's traffic, limited by the peers and ports
 // parameters.
 func netRule(p *params, r change.NetRule) build {
-	r.Peers, r.Ports = p.peers("peers"), p.ports("ports")
+	r.Peers = p.peers("peers")
+	r.Ports = p.ports("ports")
 	return netRuleForAll(r)
 }
 
@@ -76,12 +82,14 @@ func (p *params) peers(name string) []netip.Prefix {
 	if !ok || value == anyTraffic {
 		return nil
 	}
+
 	var out []netip.Prefix
 	for word := range strings.SplitSeq(value, ",") {
 		one, err := netip.ParsePrefix(word)
 		if a, wrong := netip.ParseAddr(word); wrong == nil && a.Zone() == "" {
 			a = a.Unmap()
-			one, err = netip.PrefixFrom(a, a.BitLen()), nil
+			one = netip.PrefixFrom(a, a.BitLen())
+			err = nil
 		}
 		if err != nil || one.Addr().Is4In6() || len(out) == maxPeers {
 			p.malformed(name, "up to 64 addresses or CIDR ranges, such as 10.1.0.0/16,10.2.3.4, or any")
@@ -98,6 +106,7 @@ func (p *params) ports(name string) []uint16 {
 	if !ok || value == anyTraffic {
 		return nil
 	}
+
 	var out []uint16
 	for word := range strings.SplitSeq(value, ",") {
 		n, err := strconv.ParseUint(word, 10, 16)
@@ -107,6 +116,7 @@ func (p *params) ports(name string) []uint16 {
 		}
 		out = append(out, uint16(n))
 	}
+
 	slices.Sort(out)
 	return slices.Compact(out)
 }

@@ -8,7 +8,12 @@ import (
 
 // volumeParam returns the parameter that selects the target volume.
 func volumeParam() Param {
-	return Param{Name: "directory", Help: "directory whose volume is affected: data, or a directory named in the instance's policy, such as log", Default: dataDirectory, Example: "log"}
+	return Param{
+		Name:    "directory",
+		Help:    "directory whose volume is affected: data, or a directory named in the instance's policy, such as log",
+		Default: dataDirectory,
+		Example: "log",
+	}
 }
 
 // OtherVolume returns the directory that a disk fault targets instead of the data directory, as a path
@@ -56,13 +61,16 @@ func dedicatedVolume(t Target, directory, others, instead string) (volume, error
 			return v, fmt.Errorf("%s of instance %q is on the data volume, so the whole data volume would be %s: if that is intended, omit directory", v.holds, in.ID, others)
 		}
 	}
+
 	if v.Device == (state.Device{}) {
-		return v, fmt.Errorf("the device that contains %s of instance %q is unknown: check why discovery did not find the %s directory", v.holds, in.ID, directory)
+		return v, fmt.Errorf("the device that contains %s of instance %q is unknown: check why discovery did not find the %s directory",
+			v.holds, in.ID, directory)
 	}
 	if v.Major == 0 {
 		// Reject the volume before opening it: an unresponsive file server would block the agent.
 		return v, fmt.Errorf("%s of instance %q is on device %s, which is not a block device (for example, a network file system or an overlay): use an ext4 or XFS volume%s", v.holds, in.ID, v.Device, instead)
 	}
+
 	for _, o := range t.Others {
 		if o.ID != in.ID && o.DataDevice == v.Device {
 			return v, fmt.Errorf("%s of instance %q is on the same file system (%s) as the data of instance %q, which would also be %s: give each instance a dedicated volume%s", v.holds, in.ID, v.Device, o.ID, others, instead)
@@ -72,7 +80,8 @@ func dedicatedVolume(t Target, directory, others, instead string) (volume, error
 		return v, fmt.Errorf("cannot determine whether the file system of instance %q is shared: the agent needs the host PID namespace and CAP_SYS_PTRACE", in.ID)
 	}
 	if what := t.Taken[v.Device]; what != "" {
-		return v, fmt.Errorf("%s of instance %q is on a file system (%s) that also contains %s: use a dedicated volume%s", v.holds, in.ID, v.Device, what, instead)
+		return v, fmt.Errorf("%s of instance %q is on a file system (%s) that also contains %s: use a dedicated volume%s", v.holds, in.ID,
+			v.Device, what, instead)
 	}
 	return v, nil
 }

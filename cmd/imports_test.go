@@ -102,6 +102,7 @@ func TestShippedBinariesHoldNoTestCode(t *testing.T) {
 		if p.short() != "cmd/mooring-agent" && p.short() != "cmd/mooring-controller" && p.short() != "cmd/mooringctl" {
 			continue
 		}
+
 		for _, d := range p.Deps {
 			require.False(t, strings.HasPrefix(d, module+"/cmd/test/"), "%s links %s", p.short(), d)
 			require.NotEqual(t, "testing", d, "%s links testing", p.short())

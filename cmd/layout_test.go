@@ -39,7 +39,8 @@ func (p pkg) short() string { return strings.TrimPrefix(strings.TrimPrefix(p.Imp
 // listPackages runs once, because it takes seconds.
 var listPackages = sync.OnceValues(func() ([]byte, error) {
 	cmd := exec.Command("go", "list", "-json=ImportPath,Name,Dir,Doc,Imports,GoFiles,Deps", "./...")
-	cmd.Dir, cmd.Stderr = "..", os.Stderr
+	cmd.Dir = ".."
+	cmd.Stderr = os.Stderr
 	return cmd.Output()
 })
 
@@ -77,13 +78,17 @@ func TestFileConventions(t *testing.T) {
 	note := regexp.MustCompile(`\b(TODO|FIXME|XXX)\b`)
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
 		require.NoError(t, err)
-		if d.IsDir() && (d.Name() == ".git" || d.Name() == "bin" || d.Name() == "dist" && filepath.Dir(path) == ".." || d.Name() == "testdata") {
+		if d.IsDir() &&
+			(d.Name() == ".git" || d.Name() == "bin" || d.Name() == "dist" && filepath.Dir(path) == ".." || d.Name() == "testdata") {
 			return filepath.SkipDir
 		}
-		generated := strings.HasSuffix(path, ".pb.go") || strings.HasSuffix(path, "_bpfel.go") || strings.HasSuffix(path, "zz_generated.deepcopy.go")
+
+		generated := strings.HasSuffix(path, ".pb.go") || strings.HasSuffix(path, "_bpfel.go") ||
+			strings.HasSuffix(path, "zz_generated.deepcopy.go")
 		if d.IsDir() || generated || filepath.Ext(path) != ".go" && filepath.Ext(path) != ".c" {
 			return nil
 		}
+
 		b, err := os.ReadFile(path)
 		require.NoError(t, err)
 		if !strings.HasSuffix(path, "layout_test.go") {
@@ -93,6 +98,7 @@ func TestFileConventions(t *testing.T) {
 		if name := filepath.Base(path); name != "safeopen.go" && name != "pidfd.go" && !strings.HasSuffix(path, "_test.go") {
 			require.Empty(t, string(newCall.Find(b)), "%s fails on Linux 4.19: use package safefile or proc", path)
 		}
+
 		if strings.HasSuffix(path, ".bpf.c") {
 			require.True(t, strings.HasPrefix(string(b), "//go:build ignore\n"), "%s would be built by cgo", path)
 			require.Contains(t, string(b), "GPL-2.0-only OR BSD-2-Clause", path)
@@ -143,6 +149,7 @@ func TestKernelTestsDeclareTheirInputs(t *testing.T) {
 			}
 		}
 	}
+
 	require.Equal(t, []string{`cmd/mooring-agent "../../bin/mooringctl"`}, outside,
 		"move the file to testdata, or add it to the inputs in cmd/test/vm/vmtest/kernel-tests.sh and here")
 }
@@ -163,6 +170,7 @@ func TestLintCoversEveryFile(t *testing.T) {
 			hidden[file]++
 		}
 	}
+
 	for file, times := range hidden {
 		// bpf2go generates these for other architectures.
 		if !strings.HasSuffix(file, "_bpfel.go") {

@@ -35,6 +35,7 @@ func documents(t *testing.T) map[string]string {
 		if filepath.Ext(path) != ".md" {
 			return nil
 		}
+
 		b, err := os.ReadFile(path)
 		all[path] = block.ReplaceAllString(string(b), "")
 		return err
@@ -50,6 +51,7 @@ func TestLinksBetweenDocumentsLeadSomewhere(t *testing.T) {
 			headings[path+"#"+strings.ReplaceAll(unnamed.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-")] = true
 		}
 	}
+
 	require.True(t, headings["../docs/troubleshooting.md#stop-a-fault"], "headings are found")
 	for path, text := range all {
 		for _, l := range link.FindAllStringSubmatch(text, -1) {

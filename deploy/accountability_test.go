@@ -19,6 +19,7 @@ func TestTheChartRecordsUsersByDefault(t *testing.T) {
 		require.Equal(t, admissionregistrationv1.Ignore, *w.FailurePolicy, "a halt must not depend on the controller")
 		require.EqualValues(t, 2, *w.TimeoutSeconds)
 	}
+
 	const mutating = "MutatingWebhookConfiguration mooring-users"
 	w := find[*admissionregistrationv1.MutatingWebhookConfiguration](t, all, mutating).Webhooks[0]
 	require.Equal(t, admissionregistrationv1.Ignore, *w.FailurePolicy)

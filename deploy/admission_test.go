@@ -38,16 +38,20 @@ func allows(t *testing.T, policy, right, old, now string) bool {
 	for _, c := range spec.MatchConditions {
 		conditions = append(conditions, &matchconditions.MatchCondition{Name: c.Name, Expression: c.Expression})
 	}
+
 	for _, v := range spec.Validations {
 		rules = append(rules, &matchconditions.MatchCondition{Name: v.Message, Expression: v.Expression})
 	}
+
 	operation := admission.Create
 	if old != "" {
 		operation = admission.Update
 	}
+
 	kind := schema.GroupVersionKind{Group: "mooring.dev", Version: "v1alpha1", Kind: "ChaosExperiment"}
 	request, err := admission.NewVersionedAttributes(admission.NewAttributesRecord(read(now), read(old), kind, "shop", "x",
-		kind.GroupVersion().WithResource("chaosexperiments"), "", operation, nil, false, &user.DefaultInfo{Name: "mallory", Groups: []string{"dev", "all"}}), kind, nil)
+		kind.GroupVersion().WithResource("chaosexperiments"), "", operation, nil, false,
+		&user.DefaultInfo{Name: "mallory", Groups: []string{"dev", "all"}}), kind, nil)
 	require.NoError(t, err)
 	may := authorizer.AuthorizerFunc(func(_ context.Context, a authorizer.Attributes) (authorizer.Decision, string, error) {
 		asked := a.GetVerb() + " " + a.GetResource() + "/" + a.GetSubresource()
@@ -61,7 +65,8 @@ func allows(t *testing.T, policy, right, old, now string) bool {
 	})
 	holds := func(all []cel.ExpressionAccessor) bool {
 		result := matchconditions.NewMatcher(
-			cel.NewConditionCompiler(environment.MustBaseEnvSet(environment.DefaultCompatibilityVersion())).CompileCondition(all, cel.OptionalVariableDeclarations{HasAuthorizer: true}, environment.NewExpressions),
+			cel.NewConditionCompiler(environment.MustBaseEnvSet(environment.DefaultCompatibilityVersion())).CompileCondition(all,
+				cel.OptionalVariableDeclarations{HasAuthorizer: true}, environment.NewExpressions),
 			nil, "policy", "validate", policy).Match(t.Context(), request, nil, may)
 		require.NoError(t, result.Error)
 		return result.Matches
@@ -70,8 +75,14 @@ func allows(t *testing.T, policy, right, old, now string) bool {
 }
 
 func TestOnlyTheControllerMakesAnExperimentBelongToAWorkflow(t *testing.T) {
-	const creator, controller = "create chaosexperiments/", "patch chaosexperiments/status"
-	const free, owned = "metadata: {namespace: shop}", "metadata: {namespace: shop, ownerReferences: [{kind: ChaosWorkflow, uid: w}]}"
+	const (
+		creator    = "create chaosexperiments/"
+		controller = "patch chaosexperiments/status"
+	)
+	const (
+		free  = "metadata: {namespace: shop}"
+		owned = "metadata: {namespace: shop, ownerReferences: [{kind: ChaosWorkflow, uid: w}]}"
+	)
 	const disguised = "metadata: {namespace: shop, ownerReferences: [{kind: ConfigMap, uid: w}]}"
 	for name, c := range map[string]struct {
 		right, old, now string
@@ -90,14 +101,20 @@ func TestOnlyTheControllerMakesAnExperimentBelongToAWorkflow(t *testing.T) {
 }
 
 func TestResumeRequiresCreatePermission(t *testing.T) {
-	const suspended, released = "metadata: {namespace: shop}, spec: {suspend: true}", "metadata: {namespace: shop}, spec: {}"
+	const (
+		suspended = "metadata: {namespace: shop}, spec: {suspend: true}"
+		released  = "metadata: {namespace: shop}, spec: {}"
+	)
 	require.True(t, allows(t, "mooring-experiments", "create chaosexperiments/", suspended, released))
 	require.False(t, allows(t, "mooring-experiments", "", suspended, released))
 	require.True(t, allows(t, "mooring-experiments", "", suspended, suspended))
 }
 
 func TestPodKillRequiresDeletePermission(t *testing.T) {
-	const kill, freeze = "metadata: {namespace: shop}, spec: {fault: {podKill: {}}}", "metadata: {namespace: shop}, spec: {fault: {freeze: {}}}"
+	const (
+		kill   = "metadata: {namespace: shop}, spec: {fault: {podKill: {}}}"
+		freeze = "metadata: {namespace: shop}, spec: {fault: {freeze: {}}}"
+	)
 	require.False(t, allows(t, "mooring-faults", "create chaosexperiments/", "", kill))
 	require.True(t, allows(t, "mooring-faults", "create chaosexperiments/", "", freeze))
 	require.True(t, allows(t, "mooring-faults", "delete pods/", "", kill))
@@ -105,10 +122,14 @@ func TestPodKillRequiresDeletePermission(t *testing.T) {
 }
 
 func TestPeerSelectionRequiresListPermission(t *testing.T) {
-	const breaks, lists = "create chaosexperiments/", "create chaosexperiments/, list pods/ in web"
+	const (
+		breaks = "create chaosexperiments/"
+		lists  = "create chaosexperiments/, list pods/ in web"
+	)
 	for _, c := range []struct{ policy, spec string }{{"mooring-faults", "%s"}, {"mooring-drills", "{experiment: %s}"}} {
 		from := func(namespace string) string {
-			return "metadata: {namespace: shop}, spec: " + fmt.Sprintf(c.spec, "{fault: {networkDelay: {delay: 1s, peerNamespace: "+namespace+"}}}")
+			return "metadata: {namespace: shop}, spec: " +
+				fmt.Sprintf(c.spec, "{fault: {networkDelay: {delay: 1s, peerNamespace: "+namespace+"}}}")
 		}
 		require.False(t, allows(t, c.policy, breaks, "", from("web")))
 		require.True(t, allows(t, c.policy, lists, "", from("web")))
@@ -118,9 +139,18 @@ func TestPeerSelectionRequiresListPermission(t *testing.T) {
 
 func TestADrillTakesTheRightsOfItsExperiments(t *testing.T) {
 	const meta = "metadata: {namespace: shop}, "
-	const nightly, kills = meta + "spec: {experiment: {fault: {freeze: {}}}}", meta + "spec: {experiment: {fault: {podKill: {}}}}"
-	const waits, approved = meta + "spec: {steps: [{name: look}]}", meta + "spec: {steps: [{name: look}], approved: [look]}"
-	const breaks, deletes = "create chaosexperiments/", "create chaosexperiments/, delete pods/"
+	const (
+		nightly = meta + "spec: {experiment: {fault: {freeze: {}}}}"
+		kills   = meta + "spec: {experiment: {fault: {podKill: {}}}}"
+	)
+	const (
+		waits    = meta + "spec: {steps: [{name: look}]}"
+		approved = meta + "spec: {steps: [{name: look}], approved: [look]}"
+	)
+	const (
+		breaks  = "create chaosexperiments/"
+		deletes = "create chaosexperiments/, delete pods/"
+	)
 	for name, c := range map[string]struct {
 		rights, old, now string
 		want             bool
@@ -156,7 +186,10 @@ func TestWorkflowRequiresItsDeclaredRights(t *testing.T) {
 }
 
 func TestCanaryRequiresPermissionToGetItsSecret(t *testing.T) {
-	const create, experiment = "create chaosexperiments/", "{fault: {freeze: {}}, canary: {secretRef: {name: login}}}"
+	const (
+		create     = "create chaosexperiments/"
+		experiment = "{fault: {freeze: {}}, canary: {secretRef: {name: login}}}"
+	)
 	const prefix = "metadata: {namespace: shop}, spec: "
 	for spec, policy := range map[string]string{
 		experiment:                                "mooring-faults",

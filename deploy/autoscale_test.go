@@ -7,7 +7,10 @@ import (
 )
 
 func TestAutoscaleAdmission(t *testing.T) {
-	const cpu, memory = "cpu: {min: 1, max: 8}, ", "memory: {min: 512Mi, max: 1.5Gi}, "
+	const (
+		cpu    = "cpu: {min: 1, max: 8}, "
+		memory = "memory: {min: 512Mi, max: 1.5Gi}, "
+	)
 	entry := func(fields string) string { return cpu + memory + "schedule: [{" + fields + "}]" }
 	const day = `from: "08:00", to: "18:00", `
 	for _, tt := range [][2]string{
@@ -48,7 +51,8 @@ metadata: {name: p}, spec: {selector: {}, engine: mariadb, autoscale: {`+tt[0]+`
 }
 
 func TestVolumeExpansionIsOptional(t *testing.T) {
-	base, with := byName(kustomize(t, "base")), byName(overlay(t, "../components/volume-expansion"))
+	base := byName(kustomize(t, "base"))
+	with := byName(overlay(t, "../components/volume-expansion"))
 	byChart, err := chart(t, "mooring-system", map[string]any{"controller": map[string]any{"volumeExpansion": true}})
 	require.NoError(t, err)
 	for _, name := range []string{"ClusterRole mooring-volume-expansion", "ClusterRoleBinding mooring-volume-expansion"} {

@@ -33,6 +33,7 @@ func chartFor(t *testing.T, kubeVersion, namespace string, values map[string]any
 	if err != nil {
 		return nil, err
 	}
+
 	var all []object
 	for name, text := range rendered {
 		if strings.TrimSpace(text) != "" && filepath.Ext(name) == ".yaml" {
@@ -63,6 +64,7 @@ func TestTheChartRefusesValuesThatItDoesNotKnow(t *testing.T) {
 		_, err = util.ToRenderValues(c, values, common.ReleaseOptions{Name: "mooring"}, nil)
 		require.ErrorContains(t, err, x.says, x.set)
 	}
+
 	// Every value can be given: it is asked for here as it is by default.
 	_, err = chart(t, "mooring-system", c.Values)
 	require.NoError(t, err)
@@ -91,7 +93,8 @@ func TestTheChartRendersTheBase(t *testing.T) {
 }
 
 func TestTheChartHasTheSameResources(t *testing.T) {
-	want, have := files(t, "crds", "mooring.dev_*.yaml"), files(t, "helm/mooring/crds", "*.yaml")
+	want := files(t, "crds", "mooring.dev_*.yaml")
+	have := files(t, "helm/mooring/crds", "*.yaml")
 	require.Len(t, have, len(want))
 	for _, path := range want {
 		require.Equal(t, read(t, path), read(t, filepath.Join("helm/mooring/crds", filepath.Base(path))), "run make generate")
@@ -104,10 +107,15 @@ func TestTheChartsValuesDoWhatTheySay(t *testing.T) {
 		"tag": "v9.9.9", "imagePullPolicy": "Never", "priorityClasses": false,
 		"imagePullSecrets": []any{map[string]any{"name": "pull"}},
 		"tls":              map[string]any{"mode": "certManager", "agentSecret": "a", "controllerSecret": "c"},
-		"agent":            map[string]any{"image": "r/a", "nodeSelector": map[string]any{"disk": "ssd"}, "tolerations": []any{}, "runtimeSocket": "/run/k0s/containerd.sock"},
-		"controller":       map[string]any{"replicas": 1, "tolerations": []any{map[string]any{"operator": "Exists"}}},
-		"networkPolicy":    map[string]any{"enabled": false},
-		"serviceMonitor":   map[string]any{"enabled": true},
+		"agent": map[string]any{
+			"image":         "r/a",
+			"nodeSelector":  map[string]any{"disk": "ssd"},
+			"tolerations":   []any{},
+			"runtimeSocket": "/run/k0s/containerd.sock",
+		},
+		"controller":     map[string]any{"replicas": 1, "tolerations": []any{map[string]any{"operator": "Exists"}}},
+		"networkPolicy":  map[string]any{"enabled": false},
+		"serviceMonitor": map[string]any{"enabled": true},
 	})
 	require.NoError(t, err)
 	have := byName(all)

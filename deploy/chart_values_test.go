@@ -26,7 +26,8 @@ func podTemplates(t *testing.T, all []object) map[string]corev1.PodTemplateSpec 
 }
 
 func TestTheChartPinsImagesByDigest(t *testing.T) {
-	a, c := "sha256:"+strings.Repeat("a", 64), "sha256:"+strings.Repeat("c", 64)
+	a := "sha256:" + strings.Repeat("a", 64)
+	c := "sha256:" + strings.Repeat("c", 64)
 	all, err := chartWith(t, "v1.30.0", "registry=r:5000,tag=v1,agent.image=other/agent@"+a+",controller.digest="+c)
 	require.NoError(t, err)
 	pods := podTemplates(t, all)
@@ -46,6 +47,7 @@ func TestTheChartCustomizesEveryPod(t *testing.T) {
 			"@.extraVolumes[0].name=@,@.extraVolumeMounts[0].name=@,"+
 			"@.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight=1", "@", name)
 	}
+
 	for _, version := range []string{"v1.16.0", "v1.30.0"} {
 		all, err := chartWith(t, version, set)
 		require.NoError(t, err)
@@ -60,6 +62,7 @@ func TestTheChartCustomizesEveryPod(t *testing.T) {
 			require.NotNil(t, pod.Spec.Affinity.NodeAffinity)
 			require.Equal(t, name == "controller", pod.Spec.Affinity.PodAntiAffinity != nil)
 		}
+
 		for _, name := range []string{"ServiceMonitor mooring-agent", "ServiceMonitor mooring-controller", "PrometheusRule mooring"} {
 			require.Equal(t, "kps", byName(all)[name].text("metadata", "labels", "release"), name)
 		}

@@ -37,12 +37,14 @@ func TestCRDsAreCompatibleWithReleases(t *testing.T) {
 		}
 		require.NoError(t, os.WriteFile(file, bytes.Join(all, []byte("---\n")), 0o644))
 	}
+
 	b, err := os.ReadFile(file)
 	require.NoError(t, err)
 	now := map[string]*apiextensionsv1.CustomResourceDefinition{}
 	for _, o := range kustomize(t, "crds") {
 		now[o.name()] = typed(t, o).(*apiextensionsv1.CustomResourceDefinition)
 	}
+
 	var worse complaints
 	for _, o := range split(t, b) {
 		worse.definition(typed(t, o).(*apiextensionsv1.CustomResourceDefinition), now[o.name()])
@@ -86,13 +88,16 @@ func (c *complaints) definition(old, now *apiextensionsv1.CustomResourceDefiniti
 	if now.Spec.Scope != old.Spec.Scope {
 		c.say(kind, "is %s, and was %s", now.Spec.Scope, old.Spec.Scope)
 	}
+
 	for _, name := range old.Spec.Names.ShortNames {
 		if !slices.Contains(now.Spec.Names.ShortNames, name) {
 			c.say(kind, "is not called %s any more", name)
 		}
 	}
+
 	for _, v := range old.Spec.Versions {
-		i := slices.IndexFunc(now.Spec.Versions, func(n apiextensionsv1.CustomResourceDefinitionVersion) bool { return n.Name == v.Name && n.Served })
+		i := slices.IndexFunc(now.Spec.Versions,
+			func(n apiextensionsv1.CustomResourceDefinitionVersion) bool { return n.Name == v.Name && n.Served })
 		if i < 0 {
 			c.say(kind, "is not served as %s any more", v.Name)
 			continue
@@ -110,6 +115,7 @@ func (c *complaints) schema(path string, old, now *apiextensionsv1.JSONSchemaPro
 		c.say(path, "has another type")
 		return
 	}
+
 	c.values(path, old, now)
 	c.bounds(path, old, now)
 	for _, name := range now.Required {
@@ -117,6 +123,7 @@ func (c *complaints) schema(path string, old, now *apiextensionsv1.JSONSchemaPro
 			c.say(path+"."+name, "has to be given")
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(old.Properties)) {
 		was := old.Properties[name]
 		var is *apiextensionsv1.JSONSchemaProps
@@ -128,6 +135,7 @@ func (c *complaints) schema(path string, old, now *apiextensionsv1.JSONSchemaPro
 	if old.Items != nil && now.Items != nil { // a list has them, by what the API server takes
 		c.schema(path+"[]", old.Items.Schema, now.Items.Schema)
 	}
+
 	if old.AdditionalProperties != nil {
 		var is *apiextensionsv1.JSONSchemaProps
 		if now.AdditionalProperties != nil {
@@ -150,12 +158,14 @@ func (c *complaints) values(path string, old, now *apiextensionsv1.JSONSchemaPro
 	if now.Pattern != "" && now.Pattern != old.Pattern {
 		c.say(path, "has to match %s", now.Pattern)
 	}
+
 	if now.Format != "" && now.Format != old.Format {
 		c.say(path, "has to be a %s", now.Format)
 	}
 	if old.Nullable && !now.Nullable {
 		c.say(path, "cannot be null any more")
 	}
+
 	for _, r := range now.XValidations {
 		known := slices.ContainsFunc(old.XValidations, func(o apiextensionsv1.ValidationRule) bool { return o.Rule == r.Rule })
 		if !known && !grown(old, now) {
@@ -165,6 +175,7 @@ func (c *complaints) values(path string, old, now *apiextensionsv1.JSONSchemaPro
 	if now.XListType != nil && (old.XListType == nil || *now.XListType != *old.XListType) {
 		c.say(path, "is a list of type %s now", *now.XListType)
 	}
+
 	if !slices.Equal(now.XListMapKeys, old.XListMapKeys) {
 		c.say(path, "has other keys: %v", now.XListMapKeys)
 	}
@@ -221,9 +232,14 @@ func TestCRDBreaksAreDetected(t *testing.T) {
 		"a field has less room":         {"maxItems: 8", "maxItems: 7", "X.pods has a lower maxItems: 7"},
 		"a field is limited from below": {"minimum: 1", "minimum: 2", "X.share has a higher minimum: 2"},
 		"a text has a pattern":          {"items: {type: string}", "items: {type: string, pattern: ^a$}", "X.pods[] has to match ^a$"},
-		"values of a map have a limit":  {"additionalProperties: {type: string}", "additionalProperties: {type: string, maxLength: 3}", "X.set[] has a lower maxLength: 3"},
-		"a field has to be given":       {"[name]", "[name, share]", "X.share has to be given"},
-		"a rule is new":                 {"required", `x-kubernetes-validations: [{rule: "self.share > 5"}], required`, "X has a new rule: self.share > 5"},
+		"values of a map have a limit": {
+			"additionalProperties: {type: string}", "additionalProperties: {type: string, maxLength: 3}",
+			"X.set[] has a lower maxLength: 3",
+		},
+		"a field has to be given": {"[name]", "[name, share]", "X.share has to be given"},
+		"a rule is new": {
+			"required", `x-kubernetes-validations: [{rule: "self.share > 5"}], required`, "X has a new rule: self.share > 5",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var old, now apiextensionsv1.JSONSchemaProps

@@ -39,7 +39,9 @@ func merged(into, patch map[string]any) map[string]any {
 func TestDocumentedManifestsAreValid(t *testing.T) {
 	all := definitions(t)
 	pages := append(files(t, "../docs", "*.md"), "../README.md")
-	objects, overlays, patches := 0, 0, 0
+	objects := 0
+	overlays := 0
+	patches := 0
 	for _, path := range pages {
 		text := read(t, path)
 		for _, block := range yamlBlock.FindAllStringSubmatch(text, -1) {
@@ -60,8 +62,12 @@ func TestDocumentedManifestsAreValid(t *testing.T) {
 				overlays++
 			}
 		}
+
 		for _, line := range patchLine.FindAllStringSubmatch(text, -1) {
-			example := map[string]string{"databasepolicy": "examples/databasepolicy.yaml", "mooringconfig": "examples/mooringconfig.yaml"}[line[1]]
+			example := map[string]string{
+				"databasepolicy": "examples/databasepolicy.yaml",
+				"mooringconfig":  "examples/mooringconfig.yaml",
+			}[line[1]]
 			var was object
 			require.NoError(t, yaml.Unmarshal([]byte(read(t, example)), &was))
 			var patch map[string]any
@@ -72,11 +78,13 @@ func TestDocumentedManifestsAreValid(t *testing.T) {
 			require.Empty(t, errs, "%s: %s", path, line[0])
 			patches++
 		}
+
 		for _, name := range regexp.MustCompile(`deploy/(?:examples|scenarios)/[a-z-]+\.yaml`).FindAllString(text, -1) {
 			_, err := os.Stat(strings.TrimPrefix(name, "deploy/"))
 			require.NoError(t, err, path)
 		}
 	}
+
 	require.Positive(t, objects)
 	require.Greater(t, overlays, 3)
 	require.Greater(t, patches, 2)

@@ -15,6 +15,7 @@ func TestExtenderMatchesInHelmAndKustomize(t *testing.T) {
 	for name, o := range byName(byChart) {
 		require.Equal(t, have[name], o, name)
 	}
+
 	require.Contains(t, byName(byChart), "Service mooring-extender")
 	require.Len(t, have, len(kustomize(t, "base"))+1)
 	args := find[*appsv1.Deployment](t, all, "Deployment mooring-controller").Spec.Template.Spec.Containers[0].Args

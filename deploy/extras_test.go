@@ -18,17 +18,20 @@ func TestTheChartMountsCommandsAsItsValuesShow(t *testing.T) {
 	for _, line := range example {
 		require.NoError(t, yaml.Unmarshal([]byte(line[1]), &values))
 	}
+
 	all, err := chart(t, "mooring-system", map[string]any{"agent": values})
 	require.NoError(t, err)
 	before := find[*appsv1.DaemonSet](t, kustomize(t, "base"), agent).Spec.Template.Spec
 	after := find[*appsv1.DaemonSet](t, all, agent).Spec.Template.Spec
-	args, mounts := after.Containers[0].Args, after.Containers[0].VolumeMounts
+	args := after.Containers[0].Args
+	mounts := after.Containers[0].VolumeMounts
 	require.Len(t, args, len(before.Containers[0].Args)+1)
 	require.Len(t, mounts, len(before.Containers[0].VolumeMounts)+1)
 	require.Len(t, after.Volumes, len(before.Volumes)+1)
 	flag, list, _ := strings.Cut(args[len(args)-1], "=")
 	require.True(t, flags(t, "../cmd/mooring-agent")[strings.TrimPrefix(flag, "--")], flag)
-	mount, volume := mounts[len(mounts)-1], after.Volumes[len(after.Volumes)-1]
+	mount := mounts[len(mounts)-1]
+	volume := after.Volumes[len(after.Volumes)-1]
 	require.True(t, strings.HasPrefix(list, mount.MountPath+"/"), "%s is not mounted", list)
 	require.Equal(t, volume.Name, mount.Name)
 	require.NotNil(t, volume.HostPath, "programs are needed after the container is gone")

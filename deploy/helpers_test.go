@@ -101,6 +101,7 @@ func selfSigned(t *testing.T) []object {
 	for _, dir := range []string{"base", "crds", "overlays"} {
 		require.NoError(t, os.CopyFS(filepath.Join(root, dir), os.DirFS(dir)))
 	}
+
 	certs := filepath.Join(root, "overlays/self-signed/certs")
 	require.NoError(t, os.RemoveAll(certs))
 	for _, side := range []string{"agent", "controller"} {

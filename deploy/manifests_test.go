@@ -35,7 +35,8 @@ func TestEveryManifestIsOfItsTypeAndOurs(t *testing.T) {
 				require.Equal(t, "mooring-system", ns, "%s: %s", dir, o.name())
 			}
 			if o.text("kind") != "CustomResourceDefinition" {
-				require.Equal(t, "mooring", o.at("metadata", "labels").(map[string]any)["app.kubernetes.io/part-of"], "%s: %s", dir, o.name())
+				require.Equal(t, "mooring", o.at("metadata", "labels").(map[string]any)["app.kubernetes.io/part-of"], "%s: %s", dir,
+					o.name())
 			}
 		}
 	}
@@ -48,6 +49,7 @@ func TestImagesAreTheTwoOfTheDockerfile(t *testing.T) {
 	for _, s := range stages {
 		known["mooring-"+s[1]] = true
 	}
+
 	for dir, all := range renderings(t) {
 		for name, spec := range pods(t, all) {
 			for _, c := range append(spec.InitContainers, spec.Containers...) {
@@ -96,6 +98,7 @@ func flags(t *testing.T, dir string) map[string]bool {
 			if !ok || len(call.Args) < 2 {
 				return true
 			}
+
 			method, ok := call.Fun.(*ast.SelectorExpr)
 			name, literal := call.Args[1].(*ast.BasicLit)
 			if ok && literal && name.Kind == token.STRING && strings.Contains(method.Sel.Name, "Var") {
@@ -110,7 +113,10 @@ func flags(t *testing.T, dir string) map[string]bool {
 }
 
 func TestContainersAreGivenFlagsThatTheirProgramsHave(t *testing.T) {
-	known := map[string]map[string]bool{"mooring-agent": flags(t, "../cmd/mooring-agent"), "mooring-controller": flags(t, "../cmd/mooring-controller")}
+	known := map[string]map[string]bool{
+		"mooring-agent":      flags(t, "../cmd/mooring-agent"),
+		"mooring-controller": flags(t, "../cmd/mooring-controller"),
+	}
 	require.True(t, known["mooring-agent"]["listen"] && known["mooring-controller"]["identity"], "the flags were not found")
 	for dir, all := range renderings(t) {
 		for name, spec := range pods(t, all) {
@@ -136,15 +142,19 @@ func TestPortsAreTheSameEverywhere(t *testing.T) {
 				require.Equal(t, p.ContainerPort, p.HostPort, name)
 			}
 		}
+
 		require.Contains(t, c.Args, fmt.Sprintf("--metrics=:%d", ports["metrics"]), name)
 		for what, probe := range map[string]*corev1.Probe{"liveness": c.LivenessProbe, "readiness": c.ReadinessProbe} {
 			require.NotNil(t, probe, "%s has no %s probe", name, what)
 			require.Equal(t, "metrics", probe.HTTPGet.Port.String())
 		}
+
 		service := find[*corev1.Service](t, all, "Service "+name)
 		require.Equal(t, ports["metrics"], service.Spec.Ports[0].Port)
-		require.Empty(t, service.Annotations, "scraped by annotations its job would have a name that no rule knows, and it would be scraped twice beside a ServiceMonitor")
+		require.Empty(t, service.Annotations,
+			"scraped by annotations its job would have a name that no rule knows, and it would be scraped twice beside a ServiceMonitor")
 	}
+
 	agent := find[*appsv1.DaemonSet](t, all, "DaemonSet mooring-agent").Spec.Template.Spec.Containers[0]
 	require.Contains(t, agent.Args, fmt.Sprintf("--listen=:%d", agent.Ports[1].ContainerPort))
 	policy := find[*networkingv1.NetworkPolicy](t, all, "NetworkPolicy mooring-controller")
@@ -152,6 +162,7 @@ func TestPortsAreTheSameEverywhere(t *testing.T) {
 	for _, p := range policy.Spec.Egress[0].Ports {
 		out = append(out, p.Port.IntValue())
 	}
+
 	require.Contains(t, out, int(agent.Ports[1].ContainerPort))
 	require.Equal(t, 9752, policy.Spec.Ingress[0].Ports[0].Port.IntValue())
 }
@@ -174,6 +185,7 @@ func TestSelectorsSelectTheirOwnPods(t *testing.T) {
 	} {
 		selects(s.MatchLabels, "mooring-controller")
 	}
+
 	for _, name := range []string{"mooring-agent", "mooring-controller"} {
 		selects(find[*corev1.Service](t, all, "Service "+name).Spec.Selector, name)
 	}
@@ -200,6 +212,7 @@ func TestPrivilegesAreDocumented(t *testing.T) {
 					row(string(k))
 				}
 			}
+
 			for _, v := range spec.Volumes {
 				if v.HostPath != nil && dir == "base" {
 					row(v.HostPath.Path)
@@ -250,6 +263,7 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 			for _, s := range slices.Concat(r.APIGroups, r.Resources, r.Verbs, r.NonResourceURLs) {
 				require.NotContains(t, s, "*", name)
 			}
+
 			for _, never := range []string{"secrets", "pods/exec", "pods/attach", "pods/proxy", "nodes/proxy", "serviceaccounts/token"} {
 				require.NotContains(t, r.Resources, never, name)
 			}
@@ -261,6 +275,7 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 			}
 		}
 	}
+
 	lines := func(name string) (out []string) {
 		for _, r := range rules(t, all)[name] {
 			for _, res := range r.Resources {
@@ -269,14 +284,21 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 		}
 		return out
 	}
-	require.Equal(t, []string{"pods  get,list,watch", "nodes  get", "services kubernetes get", "endpointslices kubernetes get"}, lines("ClusterRole mooring-agent"))
+	require.Equal(t, []string{"pods  get,list,watch", "nodes  get", "services kubernetes get", "endpointslices kubernetes get"},
+		lines("ClusterRole mooring-agent"))
 	require.ElementsMatch(t, []string{
 		"customresourcedefinitions chaosexperiments.mooring.dev,chaosschedules.mooring.dev,chaostemplates.mooring.dev," +
 			"chaosworkflows.mooring.dev,databasepolicies.mooring.dev,databasesizes.mooring.dev,diagnosticqueries.mooring.dev," +
 			"instanceresizes.mooring.dev,mooringconfigs.mooring.dev,nodepools.mooring.dev get",
-		"databasepolicies  get,list,watch", "instanceresizes  get,list,watch", "chaosexperiments  get,list,watch", "chaosschedules  get,list,watch", "chaosworkflows  get,list,watch",
-		"mooringconfigs  get,list,watch", "nodepools  get,list,watch", "nodepools/status  patch", "nodes  get,list,watch", "mooringconfigs/status  patch", "databasepolicies/status  patch", "instanceresizes/status  patch", "chaosexperiments/status  patch", "chaosschedules/status  patch", "chaosworkflows/status  patch", "chaosworkflows  patch,create,delete", "chaostemplates  get",
-		"chaosexperiments  patch,create,delete", "chaosexperiments/finalizers  update", "chaosschedules/finalizers  update", "chaosworkflows/finalizers  update", "pods  get,list,watch", "services  get,list,watch", "endpointslices  list", "endpoints  list", "poddisruptionbudgets  list", "pods/resize  patch", "resourcequotas  list", "limitranges  list", "configmaps  create", "events  create,patch",
+		"databasepolicies  get,list,watch", "instanceresizes  get,list,watch", "chaosexperiments  get,list,watch",
+		"chaosschedules  get,list,watch", "chaosworkflows  get,list,watch",
+		"mooringconfigs  get,list,watch", "nodepools  get,list,watch", "nodepools/status  patch", "nodes  get,list,watch",
+		"mooringconfigs/status  patch", "databasepolicies/status  patch", "instanceresizes/status  patch", "chaosexperiments/status  patch",
+		"chaosschedules/status  patch", "chaosworkflows/status  patch", "chaosworkflows  patch,create,delete", "chaostemplates  get",
+		"chaosexperiments  patch,create,delete", "chaosexperiments/finalizers  update", "chaosschedules/finalizers  update",
+		"chaosworkflows/finalizers  update", "pods  get,list,watch", "services  get,list,watch", "endpointslices  list", "endpoints  list",
+		"poddisruptionbudgets  list", "pods/resize  patch", "resourcequotas  list", "limitranges  list", "configmaps  create",
+		"events  create,patch",
 		"instanceresizes  create,delete", "instanceresizes  patch", "verticalpodautoscalers  list",
 		"statefulsets  get", "databasesizes  get,create,update,delete",
 		"diagnosticqueries  get,watch,delete", "diagnosticqueries/status  patch", "namespaces  get",
@@ -287,19 +309,23 @@ func TestRolesSayExactlyWhatTheyAllow(t *testing.T) {
 		"innodbclusters  list", "perconaxtradbclusterbackups  list", "perconaservermysqlbackups  list", "perconaservermongodbbackups  list",
 	}, lines("ClusterRole mooring-controller"))
 	ownTrends := "configmaps " + strings.Join(trends.ConfigMapNames(), ",") + " get,update"
-	require.ElementsMatch(t, []string{"leases  create", "leases mooring-controller get,update", ownTrends}, lines("Role mooring-controller"))
+	require.ElementsMatch(t, []string{"leases  create", "leases mooring-controller get,update", ownTrends},
+		lines("Role mooring-controller"))
 	require.Equal(t, []string{"diagnosticqueries  create,get,delete", "databasepolicies  get,list"}, lines("ClusterRole mooring-diagnose"))
 	for _, l := range lines("ClusterRole mooring-view") {
 		require.True(t, strings.HasSuffix(l, " get,list,watch"), "mooring-view may %s", l)
 	}
+
 	for _, role := range []string{"mooring-operator", "mooring-chaos", "mooring-doctor", "mooring-diagnose"} {
 		r := find[*rbacv1.ClusterRole](t, all, "ClusterRole "+role)
 		for label := range r.Labels {
 			require.NotContains(t, label, "aggregate", "%s comes with another role", role)
 		}
 	}
+
 	require.NotContains(t, strings.Join(lines("ClusterRole mooring-operator"), "\n"), "chaosexperiments  get,list,watch,create")
-	require.Contains(t, lines("ClusterRole mooring-operator"), "chaosschedules  get,list,watch,delete", "who could change one could break what it names")
+	require.Contains(t, lines("ClusterRole mooring-operator"), "chaosschedules  get,list,watch,delete",
+		"who could change one could break what it names")
 	require.Contains(t, lines("ClusterRole mooring-operator"), "chaosworkflows  get,list,watch,delete", "to approve is to break")
 }
 
@@ -310,7 +336,8 @@ func TestAgentOnlyIsTheBaseWithoutItsListener(t *testing.T) {
 	c.Args = slices.DeleteFunc(c.Args, func(a string) bool { return strings.HasPrefix(a, "--listen") || strings.HasPrefix(a, "--tls-dir") })
 	c.Ports = slices.DeleteFunc(c.Ports, func(p corev1.ContainerPort) bool { return p.Name == "grpc" })
 	c.VolumeMounts = slices.DeleteFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == "tls" })
-	base.Spec.Template.Spec.Volumes = slices.DeleteFunc(base.Spec.Template.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == "tls" })
+	base.Spec.Template.Spec.Volumes = slices.DeleteFunc(base.Spec.Template.Spec.Volumes,
+		func(v corev1.Volume) bool { return v.Name == "tls" })
 	require.Equal(t, base, only)
 	require.Equal(t, read(t, "base/namespace.yaml"), read(t, "overlays/agent-only/namespace.yaml"))
 }
@@ -326,6 +353,7 @@ func TestCertificatesAreWhatBothSidesAskFor(t *testing.T) {
 		usage := map[string]string{"mooring-agent": "server auth", "mooring-controller": "client auth"}[name]
 		require.Equal(t, []any{"digital signature", usage}, o.at("spec", "usages"))
 	}
+
 	for _, side := range []string{"agent", "controller"} {
 		s := find[*corev1.Secret](t, selfSigned(t), "Secret mooring-"+side+"-tls")
 		require.Equal(t, corev1.SecretTypeTLS, s.Type)
@@ -333,8 +361,11 @@ func TestCertificatesAreWhatBothSidesAskFor(t *testing.T) {
 			require.Equal(t, side+name, string(s.Data[name]))
 		}
 	}
+
 	for name, spec := range pods(t, kustomize(t, "base")) {
-		require.True(t, slices.ContainsFunc(spec.Volumes, func(v corev1.Volume) bool { return v.Secret != nil && v.Secret.SecretName == name+"-tls" }), name)
+		require.True(t, slices.ContainsFunc(spec.Volumes, func(v corev1.Volume) bool {
+			return v.Secret != nil && v.Secret.SecretName == name+"-tls"
+		}), name)
 	}
 }
 

@@ -33,16 +33,20 @@ func own(t *testing.T, kustomization string) []object {
 
 func TestMonitoringMatchesInHelmAndKustomize(t *testing.T) {
 	all, err := chart(t, "mooring-system", map[string]any{
-		"serviceMonitor": map[string]any{"enabled": true}, "prometheusRule": map[string]any{"enabled": true}, "dashboards": map[string]any{"enabled": true},
+		"serviceMonitor": map[string]any{"enabled": true},
+		"prometheusRule": map[string]any{"enabled": true},
+		"dashboards":     map[string]any{"enabled": true},
 	})
 	require.NoError(t, err)
-	want, have := byName(overlay(t, "../components/monitoring, ../monitoring/dashboards")), byName(all)
+	want := byName(overlay(t, "../components/monitoring, ../monitoring/dashboards"))
+	have := byName(all)
 	found := 0
 	for name, o := range want {
 		kind := o.text("kind")
 		if kind != "ConfigMap" && !foreign(o) {
 			continue
 		}
+
 		found++
 		require.Equal(t, o, have[name], name)
 		require.Equal(t, "mooring", o.at("metadata", "labels").(map[string]any)["app.kubernetes.io/part-of"], name)
@@ -55,6 +59,7 @@ func TestMonitoringMatchesInHelmAndKustomize(t *testing.T) {
 			}
 		}
 	}
+
 	require.Equal(t, len(files(t, "monitoring/dashboards", "*.json"))+3, found)
 	require.NotEmpty(t, want["PrometheusRule mooring"].at("spec", "groups"))
 	require.False(t, strings.Contains(read(t, "components/monitoring/rules.yaml"), "{{`"), "the object is not a template")

@@ -43,8 +43,14 @@ func TestOlderClustersAreToldTheSameByAnnotations(t *testing.T) {
 }
 
 func TestAgentsOnOlderClustersMaySeeWhereTheAPIServerIs(t *testing.T) {
-	role := find[*rbacv1.ClusterRole](t, own(t, "resources: [../overlays/agent-only]\ncomponents: [../components/before-1.30]\n"), "ClusterRole mooring-agent")
-	require.Contains(t, role.Rules, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"endpoints"}, ResourceNames: []string{"kubernetes"}, Verbs: []string{"get"}})
+	role := find[*rbacv1.ClusterRole](t, own(t, "resources: [../overlays/agent-only]\ncomponents: [../components/before-1.30]\n"),
+		"ClusterRole mooring-agent")
+	require.Contains(t, role.Rules, rbacv1.PolicyRule{
+		APIGroups:     []string{""},
+		Resources:     []string{"endpoints"},
+		ResourceNames: []string{"kubernetes"},
+		Verbs:         []string{"get"},
+	})
 	require.Greater(t, len(role.Rules), 1)
 }
 
@@ -82,6 +88,7 @@ func TestPodSecurityPoliciesAdmitAgentsAndTheirRemoval(t *testing.T) {
 				require.Contains(t, list("allowedCapabilities"), string(k), name)
 			}
 		}
+
 		for _, v := range spec.Volumes {
 			require.True(t, slices.ContainsFunc(list("allowedHostPaths"), func(allowed any) bool {
 				prefix, _ := allowed.(map[string]any)["pathPrefix"].(string)

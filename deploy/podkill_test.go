@@ -20,6 +20,7 @@ func TestPodKillIsOptIn(t *testing.T) {
 		typed(t, o)
 		require.Equal(t, o, have[name], name)
 	}
+
 	role := find[*rbacv1.Role](t, all, "Role mooring-pod-kill")
 	require.Equal(t, []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"pods"}, Verbs: []string{"delete"}}}, role.Rules)
 	binding := find[*rbacv1.RoleBinding](t, all, "RoleBinding mooring-pod-kill")

@@ -10,7 +10,9 @@ import (
 func TestProbesMayReadNamedSecretsOnly(t *testing.T) {
 	all := split(t, []byte(read(t, "probes/role.yaml")))
 	role := find[*rbacv1.Role](t, all, "Role mooring-agent-probe")
-	require.Equal(t, []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"secrets"}, ResourceNames: []string{"orders-probe"}, Verbs: []string{"get"}}}, role.Rules)
+	require.Equal(t, []rbacv1.PolicyRule{
+		{APIGroups: []string{""}, Resources: []string{"secrets"}, ResourceNames: []string{"orders-probe"}, Verbs: []string{"get"}},
+	}, role.Rules)
 	binding := find[*rbacv1.RoleBinding](t, all, "RoleBinding mooring-agent-probe")
 	require.Equal(t, []rbacv1.Subject{{Kind: "ServiceAccount", Name: "mooring-agent", Namespace: "mooring-system"}}, binding.Subjects)
 	require.Equal(t, role.Namespace, binding.Namespace)

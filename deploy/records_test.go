@@ -17,8 +17,10 @@ func TestRecordFilesAreOptIn(t *testing.T) {
 		require.NoError(t, err)
 		return all
 	}
-	before, all := kustomize(t, "base"), overlay(t, "../components/records")
-	want, have := byName(before), byName(all)
+	before := kustomize(t, "base")
+	all := overlay(t, "../components/records")
+	want := byName(before)
+	have := byName(all)
 	for name, o := range byName(byChart("stdout")) {
 		require.Equal(t, have[name], o, name)
 		if name != agent {

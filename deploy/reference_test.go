@@ -92,12 +92,14 @@ func (p *crdPage) writeObject(path string, object *apiextensionsv1.JSONSchemaPro
 			}
 			typ = fmt.Sprintf("[object](#%s)", strings.ToLower(strings.ReplaceAll(section, ".", "")))
 		}
+
 		typ = prefix + typ
 		if slices.Contains(object.Required, name) {
 			typ += ", required"
 		}
 		fmt.Fprintf(&p.text, "| `%s` | %s | %s |\n", name, typ, fieldDescription(&field, element))
 	}
+
 	for _, write := range pending {
 		write()
 	}
@@ -126,6 +128,7 @@ func fieldDescription(field, element *apiextensionsv1.JSONSchemaProps) string {
 		}
 		text += " Values: " + strings.Join(values, ", ") + "."
 	}
+
 	if element.Minimum != nil {
 		text += fmt.Sprintf(" Minimum: %.0f.", *element.Minimum)
 	}

@@ -17,7 +17,9 @@ func TestReportArchiveMatchesInHelmAndKustomize(t *testing.T) {
 		flag   string
 	}{
 		"report-volume": {map[string]any{"reportsClaim": "mooring-reports"}, "--reports=/reports"},
-		"report-bucket": {map[string]any{"reports": "s3://mooring-reports", "reportsSecret": "mooring-reports"}, "--reports=s3://mooring-reports"},
+		"report-bucket": {
+			map[string]any{"reports": "s3://mooring-reports", "reportsSecret": "mooring-reports"}, "--reports=s3://mooring-reports",
+		},
 	} {
 		t.Run(component, func(t *testing.T) {
 			all := overlay(t, "../components/"+component)
@@ -30,6 +32,7 @@ func TestReportArchiveMatchesInHelmAndKustomize(t *testing.T) {
 					require.Equal(t, base[name], o, name)
 				}
 			}
+
 			pod := find[*appsv1.Deployment](t, all, deployment).Spec.Template.Spec
 			args := pod.Containers[0].Args
 			require.Equal(t, c.flag, args[len(args)-1])
@@ -37,6 +40,7 @@ func TestReportArchiveMatchesInHelmAndKustomize(t *testing.T) {
 				require.Equal(t, "mooring-reports", pod.Containers[0].EnvFrom[0].SecretRef.Name)
 				return
 			}
+
 			mount := pod.Containers[0].VolumeMounts[1]
 			require.Equal(t, "/reports", mount.MountPath)
 			require.False(t, mount.ReadOnly)

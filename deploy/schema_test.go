@@ -42,6 +42,7 @@ func definitions(t *testing.T) map[string]definition {
 	if compiledDefinitions != nil {
 		return compiledDefinitions
 	}
+
 	all := map[string]definition{}
 	for _, o := range kustomize(t, "crds") {
 		v1, ok := typed(t, o).(*apiextensionsv1.CustomResourceDefinition)
@@ -54,12 +55,14 @@ func definitions(t *testing.T) map[string]definition {
 		if props == nil {
 			props = crd.Spec.Validation
 		}
+
 		s, err := schema.NewStructural(props.OpenAPIV3Schema)
 		require.NoError(t, err)
 		v, _, err := validation.NewSchemaValidator(props.OpenAPIV3Schema)
 		require.NoError(t, err)
 		all[crd.Spec.Names.Kind] = definition{s, v, cel.NewValidator(s, true, celconfig.PerCallLimit)}
 	}
+
 	compiledDefinitions = all
 	return all
 }
@@ -77,12 +80,14 @@ func (d definition) judge(t *testing.T, text string, old map[string]any) (map[st
 	for _, path := range unknown {
 		errs = append(errs, field.Invalid(field.NewPath(path), nil, "unknown field"))
 	}
+
 	defaulting.Default(o, d.structural)
 	if old == nil {
 		errs = append(errs, validation.ValidateCustomResource(nil, o, d.schema)...)
 	} else {
 		errs = append(errs, validation.ValidateCustomResourceUpdate(nil, o, old, d.schema)...)
 	}
+
 	errs = append(errs, listtype.ValidateListSetsAndMaps(nil, d.structural, o)...)
 	if len(errs) == 0 {
 		// A missing old object is a nil any, not a nil map in one.
@@ -251,7 +256,9 @@ func TestImmutableSpecFields(t *testing.T) {
 		_, errs = all["ChaosExperiment"].judge(t, with, was)
 		require.ErrorContains(t, errs.ToAggregate(), "the spec cannot be changed", field)
 	}
-	scheduled := strings.Replace(read(t, "examples/nightly-drill.yaml"), "  experiment:", "  experiment:\n    startAt: '2027-03-06T22:00:00Z'", 1)
+
+	scheduled := strings.Replace(read(t, "examples/nightly-drill.yaml"), "  experiment:",
+		"  experiment:\n    startAt: '2027-03-06T22:00:00Z'", 1)
 	_, errs = all["ChaosSchedule"].judge(t, scheduled, nil)
 	require.ErrorContains(t, errs.ToAggregate(), "startAt applies only to a single experiment")
 	aborted := strings.Replace(example, "duration: 20s", "duration: 20s\n  abort: true", 1)
@@ -260,14 +267,22 @@ func TestImmutableSpecFields(t *testing.T) {
 	_, errs = all["ChaosExperiment"].judge(t, example, abortedObject)
 	require.NotEmpty(t, errs, "abort can be taken back")
 	for old, changed := range map[string]string{
-		"duration: 20s": "duration: 30s", "role: replica": "role: primary", "delay: 300ms": "delay: 301ms",
-		"    jitter: 20ms": "", "policy: orders": "policy: ledger", "spec:": "spec:\n  dryRun: true", "  duration:": "  guards: [{maxErrors: 1%}]\n  duration:", "  target:": "  onAgentRestart: Resume\n  target:",
-		"  fault:": "  scenario: {proves: p, expect: e, emergency: [s]}\n  fault:", "  duration: 20s": "  onContainerRestart: Resume\n  duration: 20s",
+		"duration: 20s":    "duration: 30s",
+		"role: replica":    "role: primary",
+		"delay: 300ms":     "delay: 301ms",
+		"    jitter: 20ms": "",
+		"policy: orders":   "policy: ledger",
+		"spec:":            "spec:\n  dryRun: true",
+		"  duration:":      "  guards: [{maxErrors: 1%}]\n  duration:",
+		"  target:":        "  onAgentRestart: Resume\n  target:",
+		"  fault:":         "  scenario: {proves: p, expect: e, emergency: [s]}\n  fault:",
+		"  duration: 20s":  "  onContainerRestart: Resume\n  duration: 20s",
 	} {
 		require.Contains(t, example, old)
 		_, errs = all["ChaosExperiment"].judge(t, strings.Replace(example, old, changed, 1), was)
 		require.NotEmpty(t, errs, "%q could be made %q", old, changed)
 	}
+
 	example = read(t, "examples/instanceresize.yaml")
 	was, errs = all["InstanceResize"].judge(t, example, nil)
 	require.Empty(t, errs)
@@ -275,7 +290,8 @@ func TestImmutableSpecFields(t *testing.T) {
 	require.NotEmpty(t, errs, "a resize can be changed")
 	_, errs = all["InstanceResize"].judge(t, strings.Replace(example, "spec:", "spec:\n  approval: Each", 1), was)
 	require.NotEmpty(t, errs, "who has to say yes can be changed")
-	approved, errs := all["InstanceResize"].judge(t, strings.Replace(example, "spec:", "spec:\n  suspend: true\n  approved: [orders-1]", 1), was)
+	approved, errs := all["InstanceResize"].judge(t,
+		strings.Replace(example, "spec:", "spec:\n  suspend: true\n  approved: [orders-1]", 1), was)
 	require.Empty(t, errs)
 	_, errs = all["InstanceResize"].judge(t, strings.Replace(example, "spec:", "spec:\n  approved: [orders-1, orders-0]", 1), approved)
 	require.Empty(t, errs)

@@ -17,6 +17,7 @@ func TestSocketLoginsAreOptIn(t *testing.T) {
 	for name, o := range byName(byChart) {
 		require.Equal(t, have[name], o, name)
 	}
+
 	before := find[*appsv1.DaemonSet](t, kustomize(t, "base"), agent)
 	capabilities := before.Spec.Template.Spec.Containers[0].SecurityContext.Capabilities
 	require.NotContains(t, capabilities.Add, corev1.Capability("SETUID"))

@@ -30,8 +30,10 @@ func (l lookups) GetClientFor(version, kind string) (dynamic.NamespaceableResour
 
 func TestAnUpgradeKeepsTheSettingOfTLSText(t *testing.T) {
 	const (
-		on, byPolicy, never = "--tls-text-by-default", "--tls-text-by-default=false", "--tls-text=false"
-		agent               = `{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: mooring-agent, namespace: m},
+		on       = "--tls-text-by-default"
+		byPolicy = "--tls-text-by-default=false"
+		never    = "--tls-text=false"
+		agent    = `{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: mooring-agent, namespace: m},
 			spec: {template: {spec: {containers: [{name: sidecar}, {args: [%s]}]}}}}`
 	)
 	with := func(args ...string) []string { return []string{fmt.Sprintf(agent, strings.Join(args, ", "))} }
@@ -55,6 +57,7 @@ func TestAnUpgradeKeepsTheSettingOfTLSText(t *testing.T) {
 			require.NoError(t, yaml.Unmarshal([]byte(text), o))
 			live = append(live, o)
 		}
+
 		loaded, err := loader.Load("helm/mooring")
 		require.NoError(t, err)
 		set := map[string]any{"agent": map[string]any{"tlsText": c.value}, "tls": map[string]any{"mode": "certManager"}}

@@ -9,7 +9,10 @@ import (
 )
 
 func TestNodeTopologiesNeedOneFlagAndOneRule(t *testing.T) {
-	const deployment, role = "Deployment mooring-controller", "ClusterRole mooring-controller"
+	const (
+		deployment = "Deployment mooring-controller"
+		role       = "ClusterRole mooring-controller"
+	)
 	all := overlay(t, "../components/node-topologies")
 	byChart, err := chart(t, "mooring-system", map[string]any{"controller": map[string]any{"nodeTopologies": true}})
 	require.NoError(t, err)
@@ -21,6 +24,7 @@ func TestNodeTopologiesNeedOneFlagAndOneRule(t *testing.T) {
 			require.Equal(t, want[name], o, name)
 		}
 	}
+
 	flag := "--node-topologies"
 	require.True(t, flags(t, "../cmd/mooring-controller")[flag[2:]])
 	args := find[*appsv1.Deployment](t, kustomize(t, "base"), deployment).Spec.Template.Spec.Containers[0].Args
@@ -28,6 +32,8 @@ func TestNodeTopologiesNeedOneFlagAndOneRule(t *testing.T) {
 	require.Equal(t, append(args, flag), find[*appsv1.Deployment](t, all, deployment).Spec.Template.Spec.Containers[0].Args)
 	before := find[*rbacv1.ClusterRole](t, kustomize(t, "base"), role).Rules
 	require.Equal(t, append(before, rbacv1.PolicyRule{
-		APIGroups: []string{"topology.node.k8s.io"}, Resources: []string{"noderesourcetopologies"}, Verbs: []string{"list", "create", "patch", "delete"},
+		APIGroups: []string{"topology.node.k8s.io"},
+		Resources: []string{"noderesourcetopologies"},
+		Verbs:     []string{"list", "create", "patch", "delete"},
 	}), find[*rbacv1.ClusterRole](t, all, role).Rules)
 }

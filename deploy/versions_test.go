@@ -40,7 +40,8 @@ func rulePaths(path string, value any) (paths []string) {
 
 func TestGeneratedRulePatches(t *testing.T) {
 	const file = "components/before-1.30/crds/kustomization.yaml"
-	want, crds := rulePatchesHeader, kustomize(t, "crds")
+	want := rulePatchesHeader
+	crds := kustomize(t, "crds")
 	for _, crd := range crds {
 		paths := rulePaths("", map[string]any(crd))
 		if len(paths) == 0 {
@@ -51,9 +52,11 @@ func TestGeneratedRulePatches(t *testing.T) {
 			want += "    - {op: remove, path: " + path + "}\n"
 		}
 	}
+
 	if *update {
 		require.NoError(t, os.WriteFile(file, []byte(want), 0o644))
 	}
+
 	require.Equal(t, want, read(t, file), "run make generate")
 	stripped := kustomize(t, "overlays/crds-before-1.30")
 	require.Len(t, stripped, len(crds))

@@ -13,7 +13,10 @@ import (
 )
 
 func TestThePageNeedsOneFlagAndTwoRules(t *testing.T) {
-	const deployment, role = "Deployment mooring-controller", "ClusterRole mooring-controller"
+	const (
+		deployment = "Deployment mooring-controller"
+		role       = "ClusterRole mooring-controller"
+	)
 	all := overlay(t, "../components/page")
 	byChart, err := chart(t, "mooring-system", map[string]any{"controller": map[string]any{"page": true}})
 	require.NoError(t, err)
@@ -25,6 +28,7 @@ func TestThePageNeedsOneFlagAndTwoRules(t *testing.T) {
 			require.Equal(t, want[name], o, name)
 		}
 	}
+
 	const flag = "--page=127.0.0.1:9753"
 	name, _, _ := strings.Cut(flag[2:], "=")
 	require.True(t, flags(t, "../cmd/mooring-controller")[name])
@@ -33,14 +37,22 @@ func TestThePageNeedsOneFlagAndTwoRules(t *testing.T) {
 	before := find[*rbacv1.ClusterRole](t, kustomize(t, "base"), role).Rules
 	require.Equal(t, append(before,
 		rbacv1.PolicyRule{APIGroups: []string{"authentication.k8s.io"}, Resources: []string{"tokenreviews"}, Verbs: []string{"create"}},
-		rbacv1.PolicyRule{APIGroups: []string{"authorization.k8s.io"}, Resources: []string{"subjectaccessreviews"}, Verbs: []string{"create"}},
+		rbacv1.PolicyRule{
+			APIGroups: []string{"authorization.k8s.io"},
+			Resources: []string{"subjectaccessreviews"},
+			Verbs:     []string{"create"},
+		},
 	), find[*rbacv1.ClusterRole](t, all, role).Rules)
 }
 
 func TestPrometheusNeedsOneFlagAndOnePort(t *testing.T) {
-	const deployment, network = "Deployment mooring-controller", "NetworkPolicy mooring-controller"
+	const (
+		deployment = "Deployment mooring-controller"
+		network    = "NetworkPolicy mooring-controller"
+	)
 	all := overlay(t, "../components/prometheus-guards")
-	byChart, err := chart(t, "mooring-system", map[string]any{"controller": map[string]any{"prometheus": "http://prometheus-operated.monitoring:9090"}})
+	byChart, err := chart(t, "mooring-system",
+		map[string]any{"controller": map[string]any{"prometheus": "http://prometheus-operated.monitoring:9090"}})
 	require.NoError(t, err)
 	want := byName(kustomize(t, "base"))
 	have := byName(all)
@@ -50,6 +62,7 @@ func TestPrometheusNeedsOneFlagAndOnePort(t *testing.T) {
 			require.Equal(t, want[name], o, name)
 		}
 	}
+
 	args := find[*appsv1.Deployment](t, all, deployment).Spec.Template.Spec.Containers[0].Args
 	require.Equal(t, "--prometheus=http://prometheus-operated.monitoring:9090", args[len(args)-1])
 	require.True(t, flags(t, "../cmd/mooring-controller")["prometheus"])
@@ -62,19 +75,24 @@ func TestWebhookFailsOpen(t *testing.T) {
 	all := overlay(t, "../components/webhook")
 	byChart, err := chart(t, "mooring-system", map[string]any{"controller": map[string]any{"webhook": true}})
 	require.NoError(t, err)
-	have, want := byName(all), byName(kustomize(t, "base"))
-	changed := []string{"Deployment mooring-controller", "NetworkPolicy mooring-controller", "ClusterRole mooring-controller", "Role mooring-controller"}
+	have := byName(all)
+	want := byName(kustomize(t, "base"))
+	changed := []string{
+		"Deployment mooring-controller", "NetworkPolicy mooring-controller", "ClusterRole mooring-controller", "Role mooring-controller",
+	}
 	for name, o := range byName(byChart) {
 		require.Equal(t, have[name], o, name)
 		if want[name] != nil && !slices.Contains(changed, name) {
 			require.Equal(t, want[name], o, name)
 		}
 	}
+
 	require.Len(t, have, len(want)+2)
 	args := find[*appsv1.Deployment](t, all, "Deployment mooring-controller").Spec.Template.Spec.Containers[0].Args
 	require.Equal(t, "--webhook=:9754", args[len(args)-1])
 	require.True(t, flags(t, "../cmd/mooring-controller")["webhook"])
-	for _, w := range find[*admissionregistrationv1.ValidatingWebhookConfiguration](t, all, "ValidatingWebhookConfiguration mooring-webhook").Webhooks {
+	for _, w := range find[*admissionregistrationv1.ValidatingWebhookConfiguration](t, all,
+		"ValidatingWebhookConfiguration mooring-webhook").Webhooks {
 		require.Equal(t, admissionregistrationv1.Ignore, *w.FailurePolicy)
 		require.Equal(t, admissionregistrationv1.SideEffectClassNone, *w.SideEffects)
 		for _, r := range w.Rules {

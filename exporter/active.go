@@ -56,6 +56,7 @@ func active() family {
 				if a == nil {
 					continue
 				}
+
 				labels := labelValues(&in.Instance)
 				if a.Up != nil {
 					s.set(up, boolean(*a.Up), labels...)
@@ -66,6 +67,7 @@ func active() family {
 				if a.ReadOnly != nil {
 					s.set(readOnly, boolean(*a.ReadOnly), labels...)
 				}
+
 				if a.Lag != nil {
 					s.set(lag, a.Lag.Seconds(), labels...)
 				}
@@ -75,10 +77,12 @@ func active() family {
 				if a.Replicating != nil {
 					s.set(replicating, boolean(*a.Replicating), labels...)
 				}
+
 				if a.HeartbeatAge != nil {
 					s.set(heartbeat, a.HeartbeatAge.Seconds(), labels...)
 					s.set(period, a.HeartbeatPeriod.Seconds(), labels...)
 				}
+
 				s.set(stopped, boolean(a.Stopped != ""), labels...)
 				for _, p := range a.Probes {
 					s.set(success, boolean(p.Err == ""), labelValues(&in.Instance, p.Kind)...)

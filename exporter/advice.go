@@ -29,6 +29,7 @@ func advice() family {
 				if in.Advice == nil {
 					continue
 				}
+
 				labels := labelValues(&in.Instance)
 				// A limit may have changed since advice was given.
 				if has, better := in.Resources.CPUMillicores, in.Advice.CPUMillicores; better > 0 && has > 0 && has != better {
@@ -39,6 +40,7 @@ func advice() family {
 					s.set(memory, float64(better), labels...)
 					s.set(spareMemory, float64(has-better), labels...)
 				}
+
 				if in.Advice.Partner != "" {
 					s.set(partner, in.Advice.Complement, labelValues(&in.Instance, in.Advice.Partner)...)
 				}

@@ -40,6 +40,7 @@ func agent(protocol int) family {
 			if g := s.snap.Gap; g != nil {
 				s.set(gap, g.Seconds())
 			}
+
 			s.set(damaged, boolean(s.snap.Journal != ""))
 			if c, ok := collectorNamed(s.snap, state.CollectorAPIServer); ok {
 				s.set(reachable, boolean(c.Err == ""))
@@ -50,6 +51,7 @@ func agent(protocol int) family {
 			if d := s.snap.PolicyDigest; d != "" {
 				s.set(policy, 1, d)
 			}
+
 			s.set(epoch, float64(s.snap.Epoch))
 			if t := s.snap.CertificateExpires; !t.IsZero() {
 				s.set(expires, seconds(t))

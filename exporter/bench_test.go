@@ -17,25 +17,31 @@ import (
 // statement and so many digests each.
 func full(n, digests int) *state.Snapshot {
 	snap := snapshot()
-	snap.Instances, snap.Missing = nil, nil
+	snap.Instances = nil
+	snap.Missing = nil
 	op := measure(usualBounds(), latencies())
 	for i := range n {
 		in := postgres()
 		in.Pod = fmt.Sprintf("pg-%d", i)
 		in.ID = "db/" + in.Pod + "/postgres"
-		in.Operations, in.Usage.IO = nil, nil
+		in.Operations = nil
+		in.Usage.IO = nil
 		for _, op.Name = range []string{"select", "insert", "update", "delete", "call", "ddl", "txn", "set", "copy", "other"} {
 			in.Operations = append(in.Operations, op)
 		}
+
 		for _, op.Name = range []string{"read", "write", "fsync"} {
 			in.Usage.IO = append(in.Usage.IO, op)
 		}
+
 		for _, kind := range []string{"shmem", "file_mapped", "file_dirty", "file_writeback", "slab_unreclaimable", "kernel", "sock"} {
 			in.Usage.Group.MemoryKinds[kind] = 1 << 20
 		}
+
 		for _, event := range []string{"low", "high", "oom"} {
 			in.Usage.Group.MemoryEvents[event] = 0
 		}
+
 		log := in.Usage.Survey.Directories[0]
 		log.Name = "log"
 		in.Usage.Survey.Directories = append(in.Usage.Survey.Directories, log)
@@ -84,10 +90,12 @@ func TestAFullNodeHasAtMost30000Series(t *testing.T) {
 			lines++
 		}
 	}
+
 	var series int
 	for _, mf := range decode(t, get(t, h, "/metrics", protobufFormat).Body) {
 		series += len(mf.GetMetric())
 	}
+
 	t.Logf("%d series as text, %d with native histograms", lines, series)
 	require.LessOrEqual(t, lines, 30_000)
 	require.Greater(t, lines, 28_000, "more digests could be shown")

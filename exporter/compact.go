@@ -119,7 +119,8 @@ func (c *compactor) admit(key seriesKey, series *dto.Metric, labels []string, no
 	if !known {
 		s.hidden = zero
 	} else if s.hidden && !zero {
-		s.hidden, s.revealed = false, now
+		s.hidden = false
+		s.revealed = now
 	}
 
 	c.sparse[key] = s
@@ -145,7 +146,8 @@ func thinBuckets(h *dto.Histogram, bounds []float64) {
 			exemplar = b.Exemplar
 		}
 		if slices.Contains(bounds, b.GetUpperBound()) || math.IsInf(b.GetUpperBound(), 1) {
-			b.Exemplar, exemplar = exemplar, nil
+			b.Exemplar = exemplar
+			exemplar = nil
 			kept = append(kept, b)
 		}
 	}
@@ -183,7 +185,9 @@ func (s *scrape) operations(in *state.InstanceStatus) []state.Operation {
 		}
 		m := &out[i]
 		addTraffic(m, &op)
-		m.Count, m.Sum, m.Exemplars = m.Count+op.Count, m.Sum+op.Sum, slices.Concat(m.Exemplars, op.Exemplars)
+		m.Count = m.Count + op.Count
+		m.Sum = m.Sum + op.Sum
+		m.Exemplars = slices.Concat(m.Exemplars, op.Exemplars)
 		if m.Native != nil {
 			m.Native = addBuckets(m.Native, op.Native)
 		}
@@ -204,7 +208,8 @@ func sumOverCPUs(f *dto.MetricFamily) {
 			return slices.EqualFunc(k.Label, labels, func(a, b *dto.LabelPair) bool { return a.GetValue() == b.GetValue() })
 		})
 		if i < 0 {
-			series.Label, kept = labels, append(kept, series)
+			kept = append(kept, series)
+			series.Label = labels
 		} else {
 			*kept[i].Counter.Value += series.Counter.GetValue()
 		}

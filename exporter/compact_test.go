@@ -20,7 +20,8 @@ func sumOf(t *testing.T, e *Exporter, pattern string) (sum float64, series int) 
 	for _, m := range regexp.MustCompile(`(?m)^`+pattern+`.* (\S+)$`).FindAllStringSubmatch(body, -1) {
 		v, err := strconv.ParseFloat(m[1], 64)
 		require.NoError(t, err)
-		sum, series = sum+v, series+1
+		sum = sum + v
+		series = series + 1
 	}
 	return sum, series
 }
@@ -39,6 +40,7 @@ func TestCompactSetHasWhatRulesAndDashboardsRead(t *testing.T) {
 			}
 		}
 	}
+
 	for pattern, ok := range used {
 		require.True(t, ok, "%s matches no metric", pattern)
 	}
@@ -46,7 +48,8 @@ func TestCompactSetHasWhatRulesAndDashboardsRead(t *testing.T) {
 
 func TestCompactSetKeepsTotals(t *testing.T) {
 	src := hold(full(2, 100))
-	whole, compact := New(src, usualBounds()), New(src, usualBounds(), WithCompact(true))
+	whole := New(src, usualBounds())
+	compact := New(src, usualBounds(), WithCompact(true))
 	const statements = `db_server_operation_duration_seconds`
 	for _, pattern := range []string{
 		statements + `_count`, statements + `_sum.*name="(?:copy|ddl|bulk)"`,
@@ -60,6 +63,7 @@ func TestCompactSetKeepsTotals(t *testing.T) {
 		require.Positive(t, series, pattern)
 		require.InDelta(t, want, got, 1e-6, pattern)
 	}
+
 	complete, all := sumOf(t, compact, "mooring_exporter_success")
 	require.EqualValues(t, all, complete)
 	_, few := sumOf(t, compact, `\w.*pod="pg-0"`)
@@ -70,10 +74,12 @@ func TestCompactSetKeepsTotals(t *testing.T) {
 }
 
 func TestSparseCounterShowsItsFirstIncrease(t *testing.T) {
-	snap, now := full(1, 1), taken()
+	snap := full(1, 1)
+	now := taken()
 	e := New(hold(snap), usualBounds(), WithCompact(true), WithClock(func() time.Time { return now }))
 	for _, step := range []struct{ actual, series, served uint64 }{{0, 0, 0}, {7, 1, 0}, {7, 1, 0}, {8, 1, 8}} {
-		snap.Instances[0].Statements.Abandoned, now = step.actual, now.Add(15*time.Second)
+		snap.Instances[0].Statements.Abandoned = step.actual
+		now = now.Add(15 * time.Second)
 		served, series := sumOf(t, e, "db_server_abandoned_statements_total")
 		require.EqualValues(t, step.series, series)
 		require.EqualValues(t, step.served, served)
@@ -99,7 +105,8 @@ func TestCompactSetHasPeriodsOnceOneIsThrottled(t *testing.T) {
 	snap := full(1, 1)
 	e := New(hold(snap), usualBounds(), WithCompact(true))
 	cpu := &snap.Instances[0].Usage.Group.CPU
-	cpu.Periods, cpu.ThrottledPeriods = 500, 0
+	cpu.Periods = 500
+	cpu.ThrottledPeriods = 0
 	_, series := sumOf(t, e, periods)
 	require.Zero(t, series)
 	cpu.ThrottledPeriods = 1

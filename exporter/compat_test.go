@@ -30,6 +30,7 @@ func TestCompatRoutes(t *testing.T) {
 	for _, f := range e.families {
 		paths = append(paths, "/metrics/"+f.name)
 	}
+
 	var facts []string
 	for _, path := range paths {
 		reply := httptest.NewRecorder()

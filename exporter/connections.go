@@ -28,11 +28,15 @@ func connections() family {
 				if in.Statements == nil || in.Statements.Outcomes == nil {
 					continue
 				}
-				o, t, engine := in.Statements.Outcomes, &in.Statements.Traffic, string(in.Engine)
+
+				o := in.Statements.Outcomes
+				t := &in.Statements.Traffic
+				engine := string(in.Engine)
 				for _, e := range o.Ended {
 					labels := labelValues(&in.Instance, engine, string(e.Stage), string(e.EndedBy), string(e.Result))
 					s.set(ended, float64(e.Count), labels...)
 				}
+
 				s.set(accepted, float64(o.Accepted), labelValues(&in.Instance, engine)...)
 				s.set(audited, float64(t.AuditedBytes), labelValues(&in.Instance)...)
 				s.set(unaccountedBytes, float64(t.UnaccountedBytes), labelValues(&in.Instance)...)

@@ -85,17 +85,21 @@ func alerting() family {
 			for i := range s.snap.Missing {
 				route(s, placeholderInstance(&s.snap.Missing[i]), &s.snap.Missing[i])
 			}
+
 			for i := range s.snap.Instances {
-				in, engine := &s.snap.Instances[i].Instance, string(s.snap.Instances[i].Engine)
+				in := &s.snap.Instances[i].Instance
+				engine := string(s.snap.Instances[i].Engine)
 				if in.Declared == nil {
 					continue
 				}
+
 				route(s, in, in.Declared)
 				a := in.Declared.Alerting
 				setThresholds(s, threshold, connections, &s.snap.Instances[i])
 				if a.Latency <= 0 {
 					continue
 				}
+
 				s.set(bound, a.Latency.Seconds(), labelValues(in, engine)...)
 				s.set(target, a.Target, labelValues(in, engine)...)
 				if all := s.snap.Instances[i].Operations; len(all) > 0 {
@@ -119,6 +123,7 @@ func setThresholds(s *scrape, threshold, connections *metric, in *state.Instance
 	if t.Connections == 0 || in.Active == nil {
 		return
 	}
+
 	for _, x := range in.Active.Supplies {
 		if x.Kind == state.SupplyConnections && x.Limit > 0 {
 			s.set(connections, float64(x.Used)/float64(x.Limit), labelValues(&in.Instance)...)
@@ -134,6 +139,7 @@ func splitAt(all []state.Operation, latency time.Duration) (below, above uint64)
 		if operationClass(all[i].Name) != interactive {
 			continue
 		}
+
 		for bucket, n := range all[i].Native {
 			var late uint64
 			if bucket > int(edge) {
@@ -141,7 +147,8 @@ func splitAt(all []state.Operation, latency time.Duration) (below, above uint64)
 			} else if bucket == int(edge) {
 				late = uint64(float64(n) * (edge - position))
 			}
-			below, above = below+n-late, above+late
+			below = below + n - late
+			above = above + late
 		}
 	}
 	return below, above

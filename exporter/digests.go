@@ -45,6 +45,7 @@ func digests() family {
 				if in.Statements == nil {
 					continue
 				}
+
 				engine := string(in.Engine)
 				s.set(slow, float64(in.Statements.Slow), labelValues(&in.Instance, engine)...)
 				for j := range in.Statements.Digests {
@@ -55,6 +56,7 @@ func digests() family {
 					if s.snap.Time.Sub(d.Since) < initialZeroPeriod {
 						d = &state.Digest{ID: d.ID, Operation: d.Operation, Text: d.Text}
 					}
+
 					l := labelValues(&in.Instance, engine, d.ID)
 					s.nativeHistogram(duration, &d.Duration, l...)
 					s.set(failed, float64(d.Errors), l...)

@@ -41,6 +41,7 @@ func TestTheFirstErrorsOfACodeAreAnIncrease(t *testing.T) {
 	e.Count = 500
 	for age, want := range map[time.Duration]string{0: "0", 25 * time.Second: "0", 30 * time.Second: "500"} {
 		e.Since = snap.Time.Add(-age)
-		require.Regexp(t, `(?m)^db_server_errors_total\{.*="`+e.Code+`".*\} `+want+`$`, text(t, gather(t, New(hold(snap), bounds(), WithClock(clock)))), age)
+		require.Regexp(t, `(?m)^db_server_errors_total\{.*="`+e.Code+`".*\} `+want+`$`,
+			text(t, gather(t, New(hold(snap), bounds(), WithClock(clock)))), age)
 	}
 }

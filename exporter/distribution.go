@@ -22,11 +22,13 @@ func (s *scrape) nativeHistogram(m *metric, d *state.Distribution, labels ...str
 		s.omit(fmt.Errorf("%s of %q: %w", m.name, labels, err))
 		return
 	}
+
 	sum := unsignedSeconds(d.Sum)
 	if !s.native {
 		s.send(m, dto.MetricType_SUMMARY, &dto.Metric{Summary: &dto.Summary{SampleCount: &d.Count, SampleSum: &sum}}, labels)
 		return
 	}
+
 	h := &dto.Histogram{SampleCount: &d.Count, SampleSum: &sum}
 	addNative(h, d.Native, state.DistributionSchema)
 	s.send(m, m.kind, &dto.Metric{Histogram: h}, labels)

@@ -16,12 +16,16 @@ import (
 func TestDistributionsEqualTheLibrarys(t *testing.T) {
 	desc := prometheus.NewDesc("x_seconds", "X.", nil, nil)
 	rapid.Check(t, func(r *rapid.T) {
-		d := state.Distribution{Native: rapid.MapOfN(rapid.IntRange(-60, 30), rapid.Uint64Range(1, 1<<40), 1, -1).Draw(r, "counts"), Sum: time.Second}
+		d := state.Distribution{
+			Native: rapid.MapOfN(rapid.IntRange(-60, 30), rapid.Uint64Range(1, 1<<40), 1, -1).Draw(r, "counts"),
+			Sum:    time.Second,
+		}
 		signed := make(map[int]int64)
 		for i, n := range d.Native {
 			d.Count += n
 			signed[i] = int64(n)
 		}
+
 		theirs, err := prometheus.NewConstNativeHistogram(desc, d.Count, 1, signed, nil, 0,
 			state.DistributionSchema, prometheus.DefNativeHistogramZeroThreshold, taken())
 		require.NoError(r, err)

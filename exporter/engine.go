@@ -4,7 +4,8 @@ import "github.com/mooring-dev/mooring/agent/api/state"
 
 // engineCounters exports the counters that the active probe reads from a server.
 func engineCounters() family {
-	f, byName := family{name: "engine"}, map[state.EngineCounter]*metric{}
+	f := family{name: "engine"}
+	byName := map[state.EngineCounter]*metric{}
 	add := func(name state.EngineCounter, help string) {
 		byName[name] = counter("db_server_"+string(name)+"_total", help+" Requires the active probe.", instanceLabels()...)
 		f.metrics = append(f.metrics, byName[name])

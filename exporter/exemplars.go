@@ -21,6 +21,7 @@ func addExemplars(h *dto.Histogram, bounds []float64, exemplars []state.Exemplar
 		if i == len(h.Bucket) {
 			h.Bucket = append(h.Bucket, &dto.Bucket{UpperBound: new(math.Inf(1)), CumulativeCount: h.SampleCount})
 		}
+
 		h.Bucket[i].Exemplar = e
 		if h.Schema != nil {
 			h.Exemplars = append(h.Exemplars, e)

@@ -138,7 +138,8 @@ func mustAscend(bounds []time.Duration) {
 // protobuf includes native histograms. /metrics/NAME serves a single family without native histograms,
 // for clients that need a few metrics from many agents.
 func (e *Exporter) Handler() http.Handler {
-	text, protobuf := e.metrics(false), e.metrics(true)
+	text := e.metrics(false)
+	protobuf := e.metrics(true)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
 		switch expfmt.NegotiateAccept(r.Header, expfmt.DefaultOpenMetricsAcceptedFormats()...).FormatType() {
@@ -151,6 +152,7 @@ func (e *Exporter) Handler() http.Handler {
 	for _, f := range e.families {
 		mux.Handle("GET /metrics/"+f.name, e.serveByCaller(familyGatherer{e, f}))
 	}
+
 	mux.Handle("GET /healthz", health(e.Live))
 	mux.Handle("GET /readyz", health(e.Ready))
 	return &scrapeLimiter{Handler: mux, byClient: map[string]*queue{}}
@@ -221,6 +223,7 @@ func (e *Exporter) collect(native bool) ([]*dto.MetricFamily, error) {
 		limit = compactDigests
 		defer e.compact.expire(e.now())
 	}
+
 	stale := e.stale()
 	s := newScrape(e.digests.snapshot(e.src, limit), e.now(), native)
 	s.compact = e.compact
@@ -228,6 +231,7 @@ func (e *Exporter) collect(native bool) ([]*dto.MetricFamily, error) {
 	if s.snap == nil {
 		return s.result()
 	}
+
 	s.set(e.self.stale, boolean(stale))
 	for _, f := range e.families {
 		if stale && f.expires() {

@@ -253,13 +253,16 @@ func TestAnInstanceThatCouldNotBeRead(t *testing.T) {
 func TestASharedCgroupHasNoSeriesRatherThanZeros(t *testing.T) {
 	snap := snapshot()
 	in := &snap.Instances[0]
-	in.Cgroup.Shared, in.Resources, in.Placement = "2 database servers live in it", state.Resources{}, nil
+	in.Cgroup.Shared = "2 database servers live in it"
+	in.Resources = state.Resources{}
+	in.Placement = nil
 	got := of(gather(t, New(hold(snap), bounds(), WithClock(clock))), in.ID)
 	for _, m := range append(resources().metrics, placement().metrics...) {
 		if m.name != "mooring_instance_placement_error" {
 			require.NotContains(t, got, m.name)
 		}
 	}
+
 	require.Contains(t, got, "mooring_instance_read_success")
 	require.Zero(t, got["mooring_instance_read_success"])
 	require.InDelta(t, 1, got["mooring_instance_cgroup_shared"], 0)
@@ -280,8 +283,12 @@ func TestADeclaredInstanceThatIsGoneKeepsItsLabels(t *testing.T) {
 	found := series()
 	require.True(t, strings.HasSuffix(found, " 1\n"), found)
 	gone := *snap.Instances[0].Declared
-	gone.Namespace, gone.Pod, gone.Container, gone.Engine = "db", "pg-0", "postgres", state.PostgreSQL
-	snap.Instances, snap.Missing = snap.Instances[1:], []state.Declared{gone}
+	gone.Namespace = "db"
+	gone.Pod = "pg-0"
+	gone.Container = "postgres"
+	gone.Engine = state.PostgreSQL
+	snap.Instances = snap.Instances[1:]
+	snap.Missing = []state.Declared{gone}
 	require.Equal(t, strings.Replace(found, " 1\n", " 0\n", 1), series())
 
 	require.Equal(t, "db/pg-0", placeholderInstance(&state.Declared{Namespace: "db", Pod: "pg-0"}).ID)
@@ -301,6 +308,7 @@ func TestTextsOfStatementsFitALabel(t *testing.T) {
 			}
 		}
 	}
+
 	require.Len(t, texts, 1)
 	require.True(t, strings.HasPrefix(texts[0], "SELECT \u00e9, ") && strings.HasSuffix(texts[0], "…"), texts[0])
 	require.LessOrEqual(t, len(texts[0]), 256)
@@ -459,6 +467,7 @@ func TestScrapesWhileSnapshotsAreSwapped(t *testing.T) {
 			}
 		})
 	}
+
 	scrapers.Wait()
 	close(done)
 	swapper.Wait()

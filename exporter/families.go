@@ -79,7 +79,8 @@ func counter(name, help string, labels ...string) *metric {
 
 func declare(typ string, kind dto.MetricType, name, help string, labels []string) *metric {
 	m := &metric{name: name, typ: typ, help: help, labels: labels, kind: kind}
-	m.omitted, m.sparse = matchesAny(compactOmitted, name), matchesAny(compactSparse, name)
+	m.omitted = matchesAny(compactOmitted, name)
+	m.sparse = matchesAny(compactSparse, name)
 	for i := range labels {
 		m.sorted = append(m.sorted, i)
 	}

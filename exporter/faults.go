@@ -45,12 +45,14 @@ func faults() family {
 					s.set(deadline, seconds(now.deadline), labels(key)...)
 				}
 			}
+
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			l.observe(s.snap)
 			for key, n := range l.hits {
 				s.set(hits, float64(n), labels(key)...)
 			}
+
 			for key, n := range l.phases {
 				s.set(total, float64(n), key.kind, string(key.phase))
 			}
@@ -112,18 +114,21 @@ func (l *faultCounters) observe(snap *state.Snapshot) {
 	if snap.Time.Before(l.last) {
 		return
 	}
+
 	l.last = snap.Time
 	seen := make(map[string]seenFault, len(snap.Faults))
 	keep := make(map[string]bool, len(snap.Instances))
 	for i := range snap.Instances {
 		keep[snap.Instances[i].ID] = true
 	}
+
 	for i := range snap.Faults {
 		f := &snap.Faults[i]
 		keep[f.Instance] = true
 		l.add(f)
 		seen[f.UID] = seenFault{f.Phase, f.Hits}
 	}
+
 	l.seen = seen
 	for key := range l.hits {
 		if !keep[key.instance] {
@@ -141,6 +146,7 @@ func (l *faultCounters) add(f *state.Fault) {
 	if f.Phase != before.phase {
 		l.phases[phaseKey{f.Kind, f.Phase}]++
 	}
+
 	grown := f.Hits
 	if before.hits <= f.Hits {
 		grown -= before.hits

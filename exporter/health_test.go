@@ -32,6 +32,7 @@ func check(t *testing.T, e *Exporter, path string, err error, want string) {
 		require.Equal(t, "ok\n", rec.Body.String())
 		return
 	}
+
 	require.ErrorContains(t, err, want)
 	require.Equal(t, http.StatusServiceUnavailable, rec.Code)
 	require.Contains(t, rec.Body.String(), want)
@@ -60,7 +61,8 @@ func TestReadinessFollowsTheAPIServerAndLivenessDoesNot(t *testing.T) {
 				require.ErrorIs(t, e.Ready(), ErrNotReady)
 			}
 			got := text(t, gather(t, e))
-			require.Contains(t, got, map[bool]string{true: "mooring_api_server_reachable 1\n", false: "mooring_api_server_reachable 0\n"}[c.server == ""])
+			require.Contains(t, got,
+				map[bool]string{true: "mooring_api_server_reachable 1\n", false: "mooring_api_server_reachable 0\n"}[c.server == ""])
 		})
 	}
 }
@@ -68,7 +70,8 @@ func TestReadinessFollowsTheAPIServerAndLivenessDoesNot(t *testing.T) {
 func TestWithoutKubernetesTheAPIServerIsNotSpokenOf(t *testing.T) {
 	snap := snapshot()
 	snap.Collectors = nil
-	snap.LimitsWriter, snap.PolicyDigest = "", ""
+	snap.LimitsWriter = ""
+	snap.PolicyDigest = ""
 	e := New(hold(snap), bounds(), WithClock(clock))
 	require.NoError(t, e.Ready())
 	got := text(t, gather(t, e))
@@ -92,7 +95,8 @@ func TestPlacementErrorNeedsAPlacementPolicy(t *testing.T) {
 func TestAnInstanceOnSeveralNodesNamesThemAll(t *testing.T) {
 	snap := snapshot()
 	in := &snap.Instances[0]
-	in.Placement, in.Resources.MemoryNodes = &state.Placement{Policy: state.NUMAMinimalNodes, Node: 0, Others: []int{1}}, "0-1"
+	in.Placement = &state.Placement{Policy: state.NUMAMinimalNodes, Node: 0, Others: []int{1}}
+	in.Resources.MemoryNodes = "0-1"
 	all := gather(t, New(hold(snap), bounds(), WithClock(clock)))
 	require.Contains(t, text(t, all), `numa_node="0-1",pod="pg-0",policy="minimal-nodes"`)
 	require.InDelta(t, 1, of(all, in.ID)["mooring_instance_numa_local_ratio"], 0, "all of them are local")
@@ -125,6 +129,7 @@ func TestSlowAgentIsLiveAndOmitsMeasurements(t *testing.T) {
 	for _, kept := range []string{"snapshot_stale 1", "snapshot_age_seconds", "instance_info", "fault_active", "capability"} {
 		require.Contains(t, got, "\nmooring_"+kept)
 	}
+
 	require.Empty(t, get(t, e.Handler(), "/metrics/active", "").Body.String())
 	h.stuck = errors.New("stuck")
 	check(t, e, "/healthz", e.Live(), "stuck")

@@ -36,10 +36,12 @@ func newHistogram(bounds []float64, op *state.Operation, native bool) (*dto.Hist
 	if len(op.Classic) != len(bounds)+1 {
 		return nil, fmt.Errorf("%d classic counts for %d bounds", len(op.Classic), len(bounds))
 	}
+
 	buckets, total := classicBuckets(bounds, op.Classic)
 	if total != op.Count {
 		return nil, fmt.Errorf("classic counts add up to %d, not to the count %d", total, op.Count)
 	}
+
 	h := &dto.Histogram{
 		SampleCount: &op.Count,
 		SampleSum:   new(unsignedSeconds(op.Sum)),
@@ -51,6 +53,7 @@ func newHistogram(bounds []float64, op *state.Operation, native bool) (*dto.Hist
 	if err := checkNative(op.Native, op.Count, nativeSchema); err != nil {
 		return h, err
 	}
+
 	if native {
 		addNative(h, op.Native, nativeSchema)
 	}
@@ -91,7 +94,8 @@ func classicBuckets(bounds []float64, counts []uint64) ([]*dto.Bucket, uint64) {
 func checkNative(counts map[int]uint64, total uint64, schema int32) error {
 	// The buckets of a schema cover the range of a float64, 2^-1074 to 2^1024, and
 	// no more.
-	lowest, highest := -1074<<schema, 1024<<schema
+	lowest := -1074 << schema
+	highest := 1024 << schema
 	var sum uint64
 	for i, n := range counts {
 		if i < lowest || i > highest {
@@ -102,6 +106,7 @@ func checkNative(counts map[int]uint64, total uint64, schema int32) error {
 		}
 		sum += n
 	}
+
 	if sum != total {
 		return fmt.Errorf("native counts add up to %d, not to the count %d", sum, total)
 	}
@@ -130,6 +135,7 @@ func nativeBuckets(counts map[int]uint64) ([]*dto.BucketSpan, []int64) {
 	if len(indices) == 0 {
 		return []*dto.BucketSpan{{Offset: new(int32(0)), Length: new(uint32(0))}}, nil
 	}
+
 	slices.Sort(indices)
 	var spans []*dto.BucketSpan
 	deltas := make([]int64, 0, len(indices))

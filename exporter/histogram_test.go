@@ -109,6 +109,7 @@ func TestNativeBucketsEqualTheLibrarys(t *testing.T) {
 			total += n
 			signed[i] = int64(n)
 		}
+
 		theirs, err := prometheus.NewConstNativeHistogram(desc, total, 1, signed, nil, 0,
 			nativeSchema, prometheus.DefNativeHistogramZeroThreshold, taken())
 		require.NoError(r, err)
@@ -140,11 +141,13 @@ func TestNothingInconsistentIsServed(t *testing.T) {
 			require.Error(r, err)
 			return
 		}
+
 		require.Equal(r, h.GetSampleCount(), infinity(r, h))
 		if h.Schema == nil {
 			require.Error(r, err)
 			return
 		}
+
 		require.NoError(r, err)
 		var total uint64
 		for _, n := range expand(r, h) {
@@ -163,11 +166,13 @@ func TestInconsistentOperations(t *testing.T) {
 		series bool // served, without native buckets
 		err    string
 	}{
-		"too few classic counts":    {func(o *state.Operation) { o.Classic = o.Classic[:4] }, false, "4 classic counts for 4 bounds"},
-		"classic sum is not count":  {func(o *state.Operation) { o.Count = 4 }, false, "classic counts add up to 3, not to the count 4"},
-		"native sum is not count":   {func(o *state.Operation) { o.Native[3] = 1 }, true, "native counts add up to 4, not to the count 3"},
-		"native index out of range": {func(o *state.Operation) { o.Native = map[int]uint64{1 << 20: 3} }, true, "native bucket 1048576 is outside schema 3"},
-		"native count overflows":    {func(o *state.Operation) { o.Native[-90] = math.MaxUint64 }, true, "native count overflows"},
+		"too few classic counts":   {func(o *state.Operation) { o.Classic = o.Classic[:4] }, false, "4 classic counts for 4 bounds"},
+		"classic sum is not count": {func(o *state.Operation) { o.Count = 4 }, false, "classic counts add up to 3, not to the count 4"},
+		"native sum is not count":  {func(o *state.Operation) { o.Native[3] = 1 }, true, "native counts add up to 4, not to the count 3"},
+		"native index out of range": {
+			func(o *state.Operation) { o.Native = map[int]uint64{1 << 20: 3} }, true, "native bucket 1048576 is outside schema 3",
+		},
+		"native count overflows": {func(o *state.Operation) { o.Native[-90] = math.MaxUint64 }, true, "native count overflows"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			op := good()
@@ -218,13 +223,19 @@ func expand(t require.TestingT, h *dto.Histogram) map[int]uint64 {
 			index++
 		}
 	}
+
 	require.Len(t, h.GetPositiveDelta(), used)
 	return out
 }
 
 // infinity returns the last bucket of the text form, which the encoder adds.
 func infinity(t require.TestingT, h *dto.Histogram) uint64 {
-	mf := &dto.MetricFamily{Name: new("x_seconds"), Help: new("X."), Type: dto.MetricType_HISTOGRAM.Enum(), Metric: []*dto.Metric{{Histogram: h}}}
+	mf := &dto.MetricFamily{
+		Name:   new("x_seconds"),
+		Help:   new("X."),
+		Type:   dto.MetricType_HISTOGRAM.Enum(),
+		Metric: []*dto.Metric{{Histogram: h}},
+	}
 	var buf bytes.Buffer
 	_, err := expfmt.MetricFamilyToText(&buf, mf)
 	require.NoError(t, err)

@@ -42,6 +42,7 @@ func instances() family {
 				if in.Declared != nil {
 					d = *in.Declared
 				}
+
 				s.set(info, 1, labelValues(&in.Instance,
 					string(in.Engine), in.Source, strconv.Itoa(in.Cgroup.Version), d.Cluster, d.Role, d.Policy)...)
 				s.set(readable, boolean(wasRead(in)), labelValues(&in.Instance)...)
@@ -50,13 +51,16 @@ func instances() family {
 					s.set(found, 1, labelValues(&in.Instance, string(in.Engine), d.Policy)...)
 				}
 			}
+
 			for i := range s.snap.Missing {
 				d := &s.snap.Missing[i]
 				s.set(found, 0, labelValues(placeholderInstance(d), string(d.Engine), d.Policy)...)
 			}
+
 			for g, n := range groups {
 				s.set(count, float64(n), g.engine, g.source)
 			}
+
 			s.set(unknown, float64(s.snap.UnknownListeners))
 			s.set(unresolved, float64(len(s.snap.Unresolved)))
 		},

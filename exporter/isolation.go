@@ -25,10 +25,12 @@ func isolation() family {
 		metrics: []*metric{limit, atLimit, unenforced, neighbor, capped},
 		collect: func(s *scrape) {
 			for i := range s.snap.Instances {
-				in, is := &s.snap.Instances[i].Instance, s.snap.Instances[i].Isolation
+				in := &s.snap.Instances[i].Instance
+				is := s.snap.Instances[i].Isolation
 				if is == nil {
 					continue
 				}
+
 				s.set(unenforced, float64(len(is.Unenforced)), labelValues(in)...)
 				s.set(capped, boolean(is.Capped), labelValues(in)...)
 				for _, l := range is.Limits {
@@ -37,12 +39,14 @@ func isolation() family {
 						s.set(atLimit, l.AtLimit.Seconds(), labelValues(in, string(l.Name))...)
 					}
 				}
+
 				series := map[[2]string]bool{} // several neighbors share one
 				for _, n := range is.Neighbors {
 					if n.Until.IsZero() {
 						series[[2]string{string(n.Resource), neighborAction(n)}] = true
 					}
 				}
+
 				for labels := range series {
 					s.set(neighbor, 1, labelValues(in, labels[:]...)...)
 				}

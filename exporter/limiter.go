@@ -37,6 +37,7 @@ func (t *scrapeLimiter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		t.Handler.ServeHTTP(w, r)
 		return
 	}
+
 	client, _, _ := net.SplitHostPort(r.RemoteAddr)
 	q := t.join(client)
 	defer t.leave(client, q)

@@ -23,9 +23,11 @@ func TestSlowReadersTakeNoOthersPlace(t *testing.T) {
 				h.ServeHTTP(client, r)
 			})
 		}
+
 		synctest.Wait()
 		require.Equal(t, http.StatusOK, get(t, h, "/metrics", "").Code)
-		r, health := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/healthz", nil), httptest.NewRecorder()
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/healthz", nil)
+		health := httptest.NewRecorder()
 		r.RemoteAddr = "10.0.0.9:40001"
 		h.ServeHTTP(health, r)
 		require.Equal(t, http.StatusOK, health.Code)

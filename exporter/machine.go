@@ -53,7 +53,8 @@ func machineCPU() []column[*state.Machine] {
 		load("node_load1", "one minute", 0), load("node_load5", "five minutes", 1), load("node_load15", "fifteen minutes", 2),
 		singleValue(counter("node_context_switches_total", "Context switches (ctxt of /proc/stat)."),
 			func(m node) float64 { return float64(m.ContextSwitches) }),
-		singleValue(gauge("node_procs_running", "Tasks that are running or waiting for a CPU."), func(m node) float64 { return float64(m.Running) }),
+		singleValue(gauge("node_procs_running", "Tasks that are running or waiting for a CPU."),
+			func(m node) float64 { return float64(m.Running) }),
 		singleValue(gauge("node_procs_blocked", "Tasks blocked on I/O."), func(m node) float64 { return float64(m.Blocked) }),
 		sinceEpoch(gauge("node_boot_time_seconds", "Unix time at which the node booted."),
 			func(m node) time.Time { return m.BootTime }),
@@ -63,7 +64,9 @@ func machineCPU() []column[*state.Machine] {
 func machineMemory() []column[*state.Machine] {
 	type node = *state.Machine
 	var out []column[node]
-	for _, name := range []string{"MemTotal", "MemFree", "MemAvailable", "Buffers", "Cached", "Slab", "Dirty", "Writeback", "SwapTotal", "SwapFree", "Hugetlb"} {
+	for _, name := range []string{
+		"MemTotal", "MemFree", "MemAvailable", "Buffers", "Cached", "Slab", "Dirty", "Writeback", "SwapTotal", "SwapFree", "Hugetlb",
+	} {
 		out = append(out, column[node]{gauge("node_memory_"+name+"_bytes", name+" of /proc/meminfo."),
 			func(m node, put func(float64, ...string)) {
 				if n, ok := m.Memory[name]; ok {
@@ -71,6 +74,7 @@ func machineMemory() []column[*state.Machine] {
 				}
 			}})
 	}
+
 	for _, name := range []string{"pswpin", "pswpout", "pgmajfault", "oom_kill", "allocstall_normal", "allocstall_movable"} {
 		out = append(out, column[node]{untyped("node_vmstat_"+name, name+" of /proc/vmstat."),
 			func(m node, put func(float64, ...string)) {
@@ -92,9 +96,12 @@ func machinePressure() []column[*state.Machine] {
 		}}
 	}
 	return []column[node]{
-		stall("cpu_waiting", "Time in which some task waited for a CPU (/proc/pressure/cpu).", func(p *state.Pressure) time.Duration { return p.CPU.Some }),
-		stall("memory_waiting", "Time in which some task waited for memory.", func(p *state.Pressure) time.Duration { return p.Memory.Some }),
-		stall("memory_stalled", "Time in which all tasks waited for memory.", func(p *state.Pressure) time.Duration { return p.Memory.Full }),
+		stall("cpu_waiting", "Time in which some task waited for a CPU (/proc/pressure/cpu).",
+			func(p *state.Pressure) time.Duration { return p.CPU.Some }),
+		stall("memory_waiting", "Time in which some task waited for memory.",
+			func(p *state.Pressure) time.Duration { return p.Memory.Some }),
+		stall("memory_stalled", "Time in which all tasks waited for memory.",
+			func(p *state.Pressure) time.Duration { return p.Memory.Full }),
 		stall("io_waiting", "Time in which some task waited for a disk.", func(p *state.Pressure) time.Duration { return p.IO.Some }),
 		stall("io_stalled", "Time in which all tasks waited for a disk.", func(p *state.Pressure) time.Duration { return p.IO.Full }),
 	}
@@ -131,7 +138,8 @@ func machineNetwork() []column[*state.Machine] {
 		tcp("Tcp_EstabResets", "Connections that ended by a reset.", func(n *state.NetworkUsage) int64 { return n.ReceivedResets }),
 		tcp("TcpExt_ListenOverflows", "Connections refused because a listener's queue was full (/proc/net/netstat).",
 			func(n *state.NetworkUsage) int64 { return n.ListenOverflows }),
-		tcp("TcpExt_ListenDrops", "Connections dropped by a listener for any reason.", func(n *state.NetworkUsage) int64 { return n.ListenDrops }),
+		tcp("TcpExt_ListenDrops", "Connections dropped by a listener for any reason.",
+			func(n *state.NetworkUsage) int64 { return n.ListenDrops }),
 		backlog("node_softnet_dropped_total", "Received packets dropped because a CPU's queue was full (softnet_stat).",
 			func(b state.Backlog) uint64 { return b.Dropped }),
 		backlog("node_softnet_times_squeezed_total", "Times a CPU ran out of budget while processing received packets (softnet_stat).",
@@ -185,7 +193,8 @@ func diskColumns() []column[*state.DiskStats] {
 		n("written_bytes", "Bytes written.", func(d disk) uint64 { return d.WrittenBytes }),
 		t("write_time", "Time spent on all writes.", func(d disk) time.Duration { return d.WriteTime }),
 		t("io_time", "Time during which I/O was in progress.", func(d disk) time.Duration { return d.Busy }),
-		t("io_time_weighted", "Time spent on I/O, weighted by the number of requests in progress.", func(d disk) time.Duration { return d.WeightedBusy }),
+		t("io_time_weighted", "Time spent on I/O, weighted by the number of requests in progress.",
+			func(d disk) time.Duration { return d.WeightedBusy }),
 		flush(counter("node_disk_flush_requests_total", "Flush requests completed. Requires Linux 5.5 or later.", "device"),
 			func(d disk) float64 { return float64(d.Flushes) }),
 		flush(counter("node_disk_flush_requests_time_seconds_total", "Time spent on all flushes.", "device"),

@@ -40,6 +40,7 @@ func modesOf(n *state.Node, m *state.Machine) map[string]time.Duration {
 	if err != nil || m == nil {
 		return nil
 	}
+
 	sums := map[string]time.Duration{}
 	for _, c := range m.CPUs {
 		if !cpus.Contains(c.CPU) {

@@ -42,6 +42,7 @@ func placement() family {
 					}
 					s.set(placed, 1, labelValues(&in.Instance, p.Policy, node)...)
 				}
+
 				wrong := in.PlacementErr != "" || in.CoresErr != ""
 				if in.Declared.Placed() || wrong { // otherwise no policy places the instance
 					s.set(misplaced, boolean(wrong), labelValues(&in.Instance)...)
@@ -49,6 +50,7 @@ func placement() family {
 				if !wasRead(in) {
 					continue
 				}
+
 				for node, bytes := range in.Resources.NodeBytes {
 					s.set(memory, float64(bytes), labelValues(&in.Instance, numaNode(node))...)
 				}

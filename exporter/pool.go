@@ -19,6 +19,7 @@ func pool() family {
 			if s.snap.Pool == nil {
 				return
 			}
+
 			for _, p := range s.snap.Pool.Places {
 				s.set(committed, float64(p.Committed)/float64(max(1, p.Capacity)), numaNode(p.Node), p.Resource)
 				if p.Node != state.AllNodes {

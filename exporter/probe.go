@@ -14,7 +14,8 @@ func probe() family {
 		coverage = gauge("db_probe_coverage_ratio",
 			"Fraction of the bytes on the instance's sockets that the probe has seen and accounted for since discovery. For the current value, compare the rates of db_probe_seen_bytes_total and db_probe_socket_bytes_total, and those of db_probe_unaccounted_bytes_total and db_probe_audited_bytes_total. Absent if the kernel does not report socket bytes.", instanceLabels()...)
 		seen = counter("db_probe_seen_bytes_total",
-			"Bytes that the probe saw on the instance's connections. Absent if the kernel does not report socket bytes.", instanceLabels()...)
+			"Bytes that the probe saw on the instance's connections. Absent if the kernel does not report socket bytes.",
+			instanceLabels()...)
 		carried = counter("db_probe_socket_bytes_total",
 			"Bytes that the sockets of the instance's connections carried. Absent if the kernel does not report them.", instanceLabels()...)
 		events = counter("db_probe_events_total",
@@ -39,27 +40,33 @@ func probe() family {
 			if m := s.snap.Probe.Mode; m != "" {
 				s.set(mode, 1, m)
 			}
+
 			for reason, n := range s.snap.Probe.Lost {
 				s.set(lost, float64(n), reason)
 			}
+
 			for kind, n := range s.snap.Probe.Events {
 				s.set(events, float64(n), kind)
 			}
+
 			for name, fill := range s.snap.Probe.Maps {
 				s.set(entries, float64(fill.Entries), name)
 				s.set(capacity, float64(fill.Capacity), name)
 			}
+
 			for program, took := range s.snap.Probe.RunTime {
 				s.set(run, took.Seconds(), program)
 			}
 			if took := s.snap.Probe.TLSCost; took > 0 {
 				s.set(insideCost, took.Seconds())
 			}
+
 			for i := range s.snap.Instances {
 				in := &s.snap.Instances[i]
 				if in.Statements == nil {
 					continue
 				}
+
 				for reason, n := range in.Statements.Lost {
 					s.set(lostOf, float64(n), labelValues(&in.Instance, reason)...)
 				}
@@ -69,6 +76,7 @@ func probe() family {
 						s.set(sampled, x.Share, labelValues(&in.Instance)...)
 					}
 				}
+
 				t := &in.Statements.Traffic
 				if share, ok := t.Coverage(); ok {
 					s.set(coverage, share, labelValues(&in.Instance)...)

@@ -35,21 +35,25 @@ func records() family {
 			for kind, n := range r.Made {
 				s.set(made, float64(n), kind)
 			}
+
 			for reason, n := range r.Lost {
 				s.set(lost, float64(n), reason)
 			}
+
 			for i := range s.snap.Instances {
 				in := &s.snap.Instances[i].Instance
 				if n, ok := r.Limited[in.ID]; ok {
 					s.set(limited, float64(n), labelValues(in)...)
 				}
 			}
+
 			s.set(sessions, float64(r.Sessions))
 			s.set(bugs, float64(r.Bugs))
 			t := s.snap.DigestTable
 			if t == nil {
 				return
 			}
+
 			s.set(numbers, float64(t.Numbers))
 			s.set(shown, float64(t.Shown))
 			s.set(texts, float64(t.Texts))

@@ -75,19 +75,23 @@ func controllerMetricRows(t *testing.T) string {
 		require.NoError(t, err)
 		nodes = slices.AppendSeq(nodes, ast.Preorder(file))
 	}
+
 	var rows strings.Builder
 	for _, node := range nodes {
 		call, ok := node.(*ast.CallExpr)
 		if !ok {
 			continue
 		}
+
 		function, ok := call.Fun.(*ast.SelectorExpr)
 		if !ok {
 			continue
 		}
+
 		switch constructor := strings.TrimSuffix(function.Sel.Name, "Vec"); constructor {
 		case "NewDesc": // the controller's custom collector serves only gauges
-			name, help := stringValue(t, call.Args[0]), stringValue(t, call.Args[1])
+			name := stringValue(t, call.Args[0])
+			help := stringValue(t, call.Args[1])
 			rows.WriteString(metricRow(name, "gauge", help, stringLiterals(t, call.Args[2])))
 		case "NewCounter", "NewGauge", "NewHistogram":
 			opts := map[string]string{}
@@ -99,6 +103,7 @@ func controllerMetricRows(t *testing.T) string {
 			rows.WriteString(metricRow(opts["Name"], typ, opts["Help"], stringLiterals(t, call.Args[1:]...)))
 		}
 	}
+
 	require.Contains(t, rows.String(), "| `mooring_controller_reconciles_total` | counter | `kind` |")
 	require.Contains(t, rows.String(), "| `mooring_controller_agents` | gauge | `state` |")
 	return rows.String()

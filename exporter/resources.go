@@ -24,6 +24,7 @@ func resources() family {
 				if !wasRead(in) {
 					continue
 				}
+
 				for _, c := range columns {
 					if v, ok := c.read(&in.Resources); ok {
 						s.set(c.metric, v, labelValues(&in.Instance)...)
@@ -38,6 +39,7 @@ func resources() family {
 	for _, c := range columns {
 		f.metrics = append(f.metrics, c.metric)
 	}
+
 	f.metrics = append(f.metrics, drift)
 	return f
 }
@@ -65,7 +67,8 @@ func memoryResources() []resource {
 			"Memory limit of the instance's cgroup (memory.max or memory.limit_in_bytes); absent without a limit.",
 			instanceLabels()...),
 			func(r *state.Resources) (float64, bool) { return float64(r.MemoryLimitBytes), r.MemoryLimitBytes > 0 }},
-		{gauge("container_spec_memory_limit_bytes", "Memory limit of the instance's cgroup, or 0 without a limit, as in cAdvisor.", instanceLabels()...),
+		{gauge("container_spec_memory_limit_bytes", "Memory limit of the instance's cgroup, or 0 without a limit, as in cAdvisor.",
+			instanceLabels()...),
 			func(r *state.Resources) (float64, bool) { return float64(r.MemoryLimitBytes), true }},
 		{gauge("mooring_instance_memory_usage_bytes",
 			"Memory charged to the cgroup, page cache included (memory.current or memory.usage_in_bytes).",

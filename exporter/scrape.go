@@ -62,7 +62,8 @@ func (s *scrape) result() ([]*dto.MetricFamily, error) {
 // run collects one family and returns an error if it is incomplete. It recovers from panics, so that one
 // bad value cannot fail the whole scrape.
 func (s *scrape) run(f family) (err error) {
-	s.omitted, s.first = 0, nil
+	s.omitted = 0
+	s.first = nil
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("collect %s: panic: %v", f.name, p)
@@ -103,11 +104,13 @@ func (s *scrape) send(m *metric, kind dto.MetricType, series *dto.Metric, values
 		s.omit(fmt.Errorf("%s has %d labels, not %d", m.name, len(m.labels), len(values)))
 		return
 	}
+
 	var hash uint64
 	series.Label, hash = s.labels.of(m, values)
 	if s.compact != nil && (m.omitted || !s.compact.admit(seriesKey{m, hash}, series, values, s.now)) {
 		return
 	}
+
 	f := s.served[m]
 	if f == nil {
 		f = &served{&dto.MetricFamily{Name: &m.name, Help: &m.help, Type: &kind}, make(map[uint64]struct{})}
@@ -121,6 +124,7 @@ func (s *scrape) send(m *metric, kind dto.MetricType, series *dto.Metric, values
 		}
 		return
 	}
+
 	f.seen[hash] = struct{}{}
 	f.Metric = append(f.Metric, series)
 	switch buckets := len(series.GetHistogram().GetBucket()); {
@@ -150,11 +154,15 @@ func (l *labelCache) of(m *metric, values []string) ([]*dto.LabelPair, uint64) {
 	if l.last != nil && slices.Equal(m.labels, l.names) && slices.Equal(values, l.values) {
 		return l.last, l.hash
 	}
+
 	var hash maphash.Hash
 	hash.SetSeed(seed)
-	l.names, l.values, l.last = m.labels, values, make([]*dto.LabelPair, len(values))
+	l.names = m.labels
+	l.values = values
+	l.last = make([]*dto.LabelPair, len(values))
 	for i, from := range m.sorted {
-		name, value := &m.labels[from], values[from]
+		name := &m.labels[from]
+		value := values[from]
 		pair := l.pairs[*name]
 		if pair == nil || pair.GetValue() != value {
 			pair = &dto.LabelPair{Name: name, Value: new(valid(value))}
@@ -164,6 +172,7 @@ func (l *labelCache) of(m *metric, values []string) ([]*dto.LabelPair, uint64) {
 		hash.WriteString(pair.GetValue())
 		hash.WriteByte(0xff) // a separator that never occurs in UTF-8
 	}
+
 	l.hash = hash.Sum64()
 	return l.last, l.hash
 }

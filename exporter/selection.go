@@ -90,6 +90,7 @@ func fairShare(instances []state.InstanceStatus, budget int) int {
 			}
 		}
 	}
+
 	slices.Sort(demand)
 	for i, n := range demand {
 		if share := budget / (len(demand) - i); n > share {
@@ -102,8 +103,10 @@ func fairShare(instances []state.InstanceStatus, budget int) int {
 
 // update returns the digests to export, in the order of all.
 func (s *selection) update(all []state.Digest, limit int, now time.Time) []state.Digest {
-	previous, decay := s.digests, math.Exp2(-max(0, now.Sub(s.updated).Seconds())/scoreHalfLife.Seconds())
-	s.digests, s.updated = make(map[string]*candidate, len(all)), now
+	previous := s.digests
+	decay := math.Exp2(-max(0, now.Sub(s.updated).Seconds()) / scoreHalfLife.Seconds())
+	s.digests = make(map[string]*candidate, len(all))
+	s.updated = now
 	candidates := make([]*candidate, 0, len(all))
 	increases := make([]state.Digest, 0, len(all))
 	var special []state.Digest
@@ -112,34 +115,43 @@ func (s *selection) update(all []state.Digest, limit int, now time.Time) []state
 			special = append(special, d)
 			continue
 		}
+
 		c := previous[d.ID]
 		if c == nil || !c.last.Since.Equal(d.Since) || d.Duration.Count < c.last.Duration.Count {
 			c = &candidate{}
 		}
+
 		increase := digestIncrease(d, &c.last)
 		c.last = d
 		increases = append(increases, increase)
 		c.time = c.time*decay + float64(max(increase.Duration.Sum, increase.Load.Total()))
 		c.errors = c.errors*decay + float64(increase.Errors)
-		s.digests[d.ID], candidates = c, append(candidates, c)
+		s.digests[d.ID] = c
+		candidates = append(candidates, c)
 	}
+
 	chosen := choose(slices.Clone(candidates), limit, now)
 	out := make([]state.Digest, 0, len(chosen)+len(special))
 	for i, c := range candidates {
 		if !chosen[c] {
-			c.series, s.folded = nil, addDigests(s.folded, &increases[i])
+			c.series = nil
+			s.folded = addDigests(s.folded, &increases[i])
 			continue
 		}
 		if c.series == nil {
-			c.series, c.admitted = &state.Digest{ID: c.last.ID, Since: c.last.Since}, now
+			c.series = &state.Digest{ID: c.last.ID, Since: c.last.Since}
+			c.admitted = now
 			if previous[c.last.ID] == c {
 				c.series.Since = now // starts initialZeroPeriod
 			}
 		}
+
 		*c.series = addDigests(*c.series, &increases[i])
-		c.series.Operation, c.series.Text = c.last.Operation, c.last.Text
+		c.series.Operation = c.last.Operation
+		c.series.Text = c.last.Text
 		out = append(out, *c.series)
 	}
+
 	for _, d := range special {
 		if d.ID == state.DigestOther {
 			d = addDigests(d, &s.folded)
@@ -167,7 +179,8 @@ func choose(all []*candidate, limit int, now time.Time) map[*candidate]bool {
 			}
 		}
 	}
-	byTime, byErrors := func(c *candidate) float64 { return c.time }, func(c *candidate) float64 { return c.errors }
+	byTime := func(c *candidate) float64 { return c.time }
+	byErrors := func(c *candidate) float64 { return c.errors }
 	take(limit, byTime, func(c *candidate) bool { return c.series != nil && now.Sub(c.admitted) < minExported })
 	take(max(1, limit/5), byErrors, func(c *candidate) bool { return c.errors >= 1 })
 	take(limit, byTime, func(*candidate) bool { return true })
@@ -176,8 +189,12 @@ func choose(all []*candidate, limit int, now time.Time) map[*candidate]bool {
 
 // digestIncrease subtracts the counters of old from d.
 func digestIncrease(d state.Digest, old *state.Digest) state.Digest {
-	d.Errors, d.Rows, d.Batched, d.Abandoned = d.Errors-old.Errors, d.Rows-old.Rows, d.Batched-old.Batched, d.Abandoned-old.Abandoned
-	d.Time, d.Load = d.Time.Since(old.Time), d.Load.Since(old.Load)
+	d.Errors = d.Errors - old.Errors
+	d.Rows = d.Rows - old.Rows
+	d.Batched = d.Batched - old.Batched
+	d.Abandoned = d.Abandoned - old.Abandoned
+	d.Time = d.Time.Since(old.Time)
+	d.Load = d.Load.Since(old.Load)
 	buckets := d.Duration.Native
 	d.Duration = state.Distribution{Count: d.Duration.Count - old.Duration.Count, Sum: d.Duration.Sum - old.Duration.Sum}
 	if d.Duration.Count > 0 {
@@ -193,8 +210,12 @@ func digestIncrease(d state.Digest, old *state.Digest) state.Digest {
 
 // addDigests adds the counters of more to d.
 func addDigests(d state.Digest, more *state.Digest) state.Digest {
-	d.Errors, d.Rows, d.Batched, d.Abandoned = d.Errors+more.Errors, d.Rows+more.Rows, d.Batched+more.Batched, d.Abandoned+more.Abandoned
-	d.Time, d.Load = d.Time.Plus(more.Time), d.Load.Plus(more.Load)
+	d.Errors = d.Errors + more.Errors
+	d.Rows = d.Rows + more.Rows
+	d.Batched = d.Batched + more.Batched
+	d.Abandoned = d.Abandoned + more.Abandoned
+	d.Time = d.Time.Plus(more.Time)
+	d.Load = d.Load.Plus(more.Load)
 	d.Duration = addDistributions(d.Duration, more.Duration)
 	return d
 }

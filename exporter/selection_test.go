@@ -15,17 +15,21 @@ func TestSelectionFollowsLoadAndLosesNoCalls(t *testing.T) {
 	for i := range all {
 		all[i].ID = strconv.Itoa(i)
 	}
+
 	all[20].ID = state.DigestOther
 	var s selection
 	var last map[string]uint64
-	now, admitted := taken(), 0
+	now := taken()
+	admitted := 0
 	scrape := func(calls func(i int) uint64) {
 		var sent, seen uint64
 		for i := range 20 {
 			n := calls(i)
 			more := state.Distribution{Count: n, Sum: time.Duration(n), Native: map[int]uint64{-i: n}}
-			all[i].Duration, sent = addDistributions(all[i].Duration, more), sent+n
+			all[i].Duration = addDistributions(all[i].Duration, more)
+			sent = sent + n
 		}
+
 		now = now.Add(15 * time.Second)
 		counts := map[string]uint64{}
 		for _, d := range s.update(all, 3, now) {
@@ -36,8 +40,10 @@ func TestSelectionFollowsLoadAndLosesNoCalls(t *testing.T) {
 			}
 			require.GreaterOrEqual(t, d.Duration.Count, before)
 			require.NoError(t, checkNative(d.Duration.Native, d.Duration.Count, state.DistributionSchema))
-			counts[d.ID], seen = d.Duration.Count, seen+d.Duration.Count-before
+			counts[d.ID] = d.Duration.Count
+			seen = seen + d.Duration.Count - before
 		}
+
 		require.Len(t, counts, 4)
 		require.Equal(t, sent, seen)
 		last = counts
@@ -45,6 +51,7 @@ func TestSelectionFollowsLoadAndLosesNoCalls(t *testing.T) {
 	for round := range 100 {
 		scrape(func(i int) uint64 { return uint64(10 + (i+round)%7) })
 	}
+
 	require.Zero(t, admitted, "similar digests do not replace each other")
 	all[8].Errors = 5
 	scrape(func(i int) uint64 { return map[int]uint64{7: 1000, 8: 5}[i] })

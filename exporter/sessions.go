@@ -26,9 +26,11 @@ func sessions() family {
 				if in.Sessions == nil {
 					continue
 				}
+
 				for _, l := range in.Sessions.Totals {
 					s.set(load, l.Time.Seconds(), labelValues(&in.Instance, l.Dimension, l.Name)...)
 				}
+
 				for _, m := range in.Sessions.Rules {
 					s.set(rules, float64(m.Alerting), labelValues(&in.Instance, m.Rule, "true")...)
 					s.set(rules, float64(m.Quiet), labelValues(&in.Instance, m.Rule, "false")...)

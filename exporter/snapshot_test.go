@@ -23,12 +23,14 @@ func fixed() *Exporter {
 func snapshot() *state.Snapshot {
 	gap := 21 * time.Second
 	return &state.Snapshot{
-		Time:             taken(),
-		Gap:              &gap,
-		NodeName:         "node-a",
-		Version:          "1.2.3",
-		Instances:        []state.InstanceStatus{postgres(), mysql(), redis(), neighbour()},
-		Missing:          []state.Declared{{Namespace: "db", Pod: "pg-1", Container: "postgres", Engine: state.PostgreSQL, Policy: "db/postgres"}},
+		Time:      taken(),
+		Gap:       &gap,
+		NodeName:  "node-a",
+		Version:   "1.2.3",
+		Instances: []state.InstanceStatus{postgres(), mysql(), redis(), neighbour()},
+		Missing: []state.Declared{
+			{Namespace: "db", Pod: "pg-1", Container: "postgres", Engine: state.PostgreSQL, Policy: "db/postgres"},
+		},
 		UnknownListeners: 2,
 		Unresolved:       []string{"pod db/pg-1: its container is not running"},
 		PolicyDigest:     "c0ffee",
@@ -37,8 +39,22 @@ func snapshot() *state.Snapshot {
 
 		CertificateExpires: taken().Add(90 * 24 * time.Hour),
 		Faults: []state.Fault{
-			{UID: "a", Kind: "net-delay", Instance: "db/pg-0/postgres", Phase: state.FaultActive, Hits: 70, Deadline: taken().Add(time.Minute)},
-			{UID: "b", Kind: "net-delay", Instance: "db/pg-0/postgres", Phase: state.FaultActive, Hits: 7, Deadline: taken().Add(30 * time.Second)},
+			{
+				UID:      "a",
+				Kind:     "net-delay",
+				Instance: "db/pg-0/postgres",
+				Phase:    state.FaultActive,
+				Hits:     70,
+				Deadline: taken().Add(time.Minute),
+			},
+			{
+				UID:      "b",
+				Kind:     "net-delay",
+				Instance: "db/pg-0/postgres",
+				Phase:    state.FaultActive,
+				Hits:     7,
+				Deadline: taken().Add(30 * time.Second),
+			},
 			{UID: "c", Kind: "memory-squeeze", Instance: "db/my-0/mysqld", Phase: state.FaultStuck},
 			{UID: "d", Kind: "process-pause", Instance: "db/gone-0/postgres", Phase: state.FaultEnded, Hits: 1, Reason: "deadline"},
 		},
@@ -144,8 +160,17 @@ func statementsOf() *state.Statements {
 		OpenTransactions: 2, OldestTransaction: time.Minute, InFlight: 1, OldestInFlight: 5 * time.Second, Connections: 8,
 		Errors: []state.ErrorCount{{Code: "23505", Count: 1}, {Code: "other", Count: 1}},
 		Digests: []state.Digest{
-			{ID: "00c0ffee00c0ffee", Operation: "select", Text: "SELECT a FROM \"t\" WHERE b = ?", Since: taken().Add(-time.Hour), Errors: 1, Rows: 9, Duration: few,
-				Batched: 5, Abandoned: 2, Time: split, Load: split},
+			{ID: "00c0ffee00c0ffee",
+				Operation: "select",
+				Text:      "SELECT a FROM \"t\" WHERE b = ?",
+				Since:     taken().Add(-time.Hour),
+				Errors:    1,
+				Rows:      9,
+				Duration:  few,
+				Batched:   5,
+				Abandoned: 2,
+				Time:      split,
+				Load:      split},
 			{ID: state.DigestOther, Errors: 1, Duration: few}, {ID: state.DigestUnsampled}, {ID: state.DigestTLS},
 			{ID: state.DigestNone, Duration: few}, {ID: state.DigestBatch, Duration: few},
 		},
@@ -168,7 +193,14 @@ func mysql() state.InstanceStatus {
 		},
 		Active: &state.Active{
 			Stopped: "the login was refused twice",
-			Probes:  []state.ActiveProbe{{Kind: state.ProbeRead, Took: 2 * time.Millisecond, Err: "auth: error 1045", Failures: map[string]uint64{"auth": 3, "gone": 1}}},
+			Probes: []state.ActiveProbe{
+				{
+					Kind:     state.ProbeRead,
+					Took:     2 * time.Millisecond,
+					Err:      "auth: error 1045",
+					Failures: map[string]uint64{"auth": 3, "gone": 1},
+				},
+			},
 		},
 		PlacementErr: "node 0 has 2 of 4 CPUs free",
 		Resources: state.Resources{
@@ -208,14 +240,26 @@ func neighbour() state.InstanceStatus {
 
 // probedReplica is what active probes find of a replica that is behind.
 func probedReplica() *state.Active {
-	yes, lag, bytes, age := true, 1500*time.Millisecond, int64(8192), 12*time.Second
+	yes := true
+	lag := 1500 * time.Millisecond
+	bytes := int64(8192)
+	age := 12 * time.Second
 	return &state.Active{
-		Supplies: []state.Supply{{Kind: state.SupplyConnections, Used: 25, Limit: 100}},
-		Up:       &yes, Role: state.RoleReplica, ReadOnly: &yes, Lag: &lag, LagBytes: &bytes, Replicating: &yes, HeartbeatAge: &age, HeartbeatPeriod: 10 * time.Second,
-		Errors: map[string]uint64{state.CodeRollback: 3},
+		Supplies:        []state.Supply{{Kind: state.SupplyConnections, Used: 25, Limit: 100}},
+		Up:              &yes,
+		Role:            state.RoleReplica,
+		ReadOnly:        &yes,
+		Lag:             &lag,
+		LagBytes:        &bytes,
+		Replicating:     &yes,
+		HeartbeatAge:    &age,
+		HeartbeatPeriod: 10 * time.Second,
+		Errors:          map[string]uint64{state.CodeRollback: 3},
 		Counters: map[state.EngineCounter]uint64{
 			state.CacheHits: 900, state.CacheMisses: 100, state.LogBytes: 4096, state.Checkpoints: 3, state.Deadlocks: 1,
 		},
-		Probes: []state.ActiveProbe{{Kind: state.ProbeConnect, Took: time.Millisecond}, {Kind: state.ProbeRead, Took: 3 * time.Millisecond}},
+		Probes: []state.ActiveProbe{
+			{Kind: state.ProbeConnect, Took: time.Millisecond}, {Kind: state.ProbeRead, Took: 3 * time.Millisecond},
+		},
 	}
 }

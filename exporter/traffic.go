@@ -42,6 +42,7 @@ func traffic() family {
 				if d.Statements == nil {
 					continue
 				}
+
 				for _, op := range mergedOperations(s.operations(d)) {
 					l := labelValues(&d.Instance, engine, op.Name)
 					s.nativeHistogram(ttfb, &op.FirstByte, l...)
@@ -50,13 +51,16 @@ func traffic() family {
 					s.set(out, float64(op.ResponseBytes), l...)
 					s.set(rows, float64(op.Rows), l...)
 				}
+
 				for result, n := range loginResults(d) {
 					s.set(logins, float64(n), labelValues(&d.Instance, engine, result)...)
 				}
+
 				u := d.Statements.Unread
 				for reason, n := range map[string]uint64{"encrypted": u.Encrypted, "compressed": u.Compressed, "textless": u.Textless} {
 					s.set(unread, float64(n), labelValues(&d.Instance, engine, reason)...)
 				}
+
 				t := &d.Statements.Traffic
 				s.set(statements, float64(t.Statements), labelValues(&d.Instance, engine)...)
 				s.set(stream, float64(t.StreamInBytes), labelValues(&d.Instance, engine, "in")...)

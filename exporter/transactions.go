@@ -30,11 +30,13 @@ func transactions() family {
 				if st == nil {
 					continue
 				}
+
 				engine := string(in.Engine)
 				for j := range st.Transactions {
 					t := &st.Transactions[j]
 					s.nativeHistogram(duration, &t.Duration, labelValues(&in.Instance, engine, t.Outcome)...)
 				}
+
 				l := labelValues(&in.Instance, engine)
 				s.set(open, float64(st.OpenTransactions), l...)
 				s.set(openAge, st.OldestTransaction.Seconds(), l...)

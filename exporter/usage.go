@@ -62,6 +62,7 @@ func usage() family {
 				if in.Usage == nil {
 					continue
 				}
+
 				labels := labelValues(&in.Instance)
 				switch g := in.Usage.Group; {
 				case g == nil:
@@ -116,16 +117,21 @@ func groupMemory() []column[*state.GroupUsage] {
 		}}
 	}
 	return []column[group]{
-		singleValue(gauge("container_memory_usage_bytes", "Memory charged, page cache included (memory.current or memory.usage_in_bytes).", instanceLabels()...),
+		singleValue(gauge("container_memory_usage_bytes", "Memory charged, page cache included (memory.current or memory.usage_in_bytes).",
+			instanceLabels()...),
 			func(g group) float64 { return float64(g.MemoryBytes) }),
-		singleValue(gauge("container_memory_working_set_bytes", "Memory charged without inactive file pages, as the kubelet counts it.", instanceLabels()...),
+		singleValue(gauge("container_memory_working_set_bytes", "Memory charged without inactive file pages, as the kubelet counts it.",
+			instanceLabels()...),
 			func(g group) float64 { return float64(g.WorkingSetBytes) }),
 		kind(gauge("container_memory_rss", "Anonymous memory in bytes (anon or total_rss of memory.stat).", instanceLabels()...), "anon"),
-		kind(gauge("container_memory_cache", "Page cache in bytes, shared memory included (file or total_cache of memory.stat).", instanceLabels()...), "file"),
-		singleValue(gauge("container_memory_swap", "Swap in use in bytes (memory.swap.current, or total_swap of memory.stat).", instanceLabels()...),
+		kind(gauge("container_memory_cache", "Page cache in bytes, shared memory included (file or total_cache of memory.stat).",
+			instanceLabels()...), "file"),
+		singleValue(gauge("container_memory_swap", "Swap in use in bytes (memory.swap.current, or total_swap of memory.stat).",
+			instanceLabels()...),
 			func(g group) float64 { return float64(g.SwapBytes) }),
 		{gauge("mooring_instance_memory_kind_bytes",
-			"Charged memory by kind, named as in memory.stat of cgroup v2. file includes shmem and file_*, and kernel includes slab_*.", instanceLabels("kind")...),
+			"Charged memory by kind, named as in memory.stat of cgroup v2. file includes shmem and file_*, and kernel includes slab_*.",
+			instanceLabels("kind")...),
 			func(g group, put func(float64, ...string)) {
 				for name, n := range g.MemoryKinds {
 					put(float64(n), name)
@@ -138,13 +144,15 @@ func groupMemory() []column[*state.GroupUsage] {
 					put(float64(n), name)
 				}
 			}},
-		{counter("container_oom_events_total", "Processes killed by the OOM killer (oom_kill of memory.events or memory.oom_control).", instanceLabels()...),
+		{counter("container_oom_events_total", "Processes killed by the OOM killer (oom_kill of memory.events or memory.oom_control).",
+			instanceLabels()...),
 			func(g group, put func(float64, ...string)) {
 				if n, ok := g.MemoryEvents["oom_kill"]; ok {
 					put(float64(n))
 				}
 			}},
-		{counter("container_memory_failures_total", "Major page faults (pgmajfault of memory.stat), with cAdvisor's labels.", instanceLabels("failure_type", "scope")...),
+		{counter("container_memory_failures_total", "Major page faults (pgmajfault of memory.stat), with cAdvisor's labels.",
+			instanceLabels("failure_type", "scope")...),
 			func(g group, put func(float64, ...string)) { put(float64(g.MajorFaults), "pgmajfault", "hierarchy") }},
 	}
 }
@@ -208,7 +216,8 @@ func taskColumns() []column[*state.TaskUsage] {
 			func(t tasks) float64 { return float64(t.Processes) }),
 		singleValue(gauge("container_threads", "Threads of the instance.", instanceLabels()...),
 			func(t tasks) float64 { return float64(t.Threads) }),
-		{gauge("container_tasks_state", "Threads in this state at the last poll. Only uninterruptible (D) is counted.", instanceLabels("state")...),
+		{gauge("container_tasks_state", "Threads in this state at the last poll. Only uninterruptible (D) is counted.",
+			instanceLabels("state")...),
 			func(t tasks, put func(float64, ...string)) { put(float64(t.Uninterruptible), "uninterruptible") }},
 		duration(counter("container_cpu_schedstat_runqueue_seconds_total",
 			"Time that runnable threads waited for a CPU (schedstat) since the agent first saw them. Excludes waits after a thread's last poll.",
@@ -227,7 +236,8 @@ func ioLatency(classicBounds []time.Duration) family {
 		instanceLabels()...)
 	info := gauge("mooring_io_probe_info",
 		"Always 1. How block requests (probe=block) and fsync are timed on this node, or why they are not (mode=off), truncated to 200 bytes.", "probe", "mode", "detail")
-	lost := counter("mooring_io_probe_lost_total", "Block requests and fsyncs that were not timed because too many were in progress.", "reason")
+	lost := counter("mooring_io_probe_lost_total", "Block requests and fsyncs that were not timed because too many were in progress.",
+		"reason")
 	bounds := inSeconds(classicBounds)
 	return family{
 		name:    "latency",
@@ -241,16 +251,20 @@ func ioLatency(classicBounds []time.Duration) family {
 					s.set(lost, float64(n), reason)
 				}
 			}
+
 			for i := range s.snap.Instances {
 				in := &s.snap.Instances[i]
 				if in.Usage == nil {
 					continue
 				}
+
 				for j := range in.Usage.IO {
 					op := &in.Usage.IO[j]
-					m, labels := block, labelValues(&in.Instance, op.Name)
+					m := block
+					labels := labelValues(&in.Instance, op.Name)
 					if op.Name == "fsync" {
-						m, labels = fsync, labelValues(&in.Instance)
+						m = fsync
+						labels = labelValues(&in.Instance)
 					}
 					s.latency(m, bounds, op, labels...)
 				}

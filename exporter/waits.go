@@ -30,7 +30,8 @@ func waits() family {
 		detail = digestDetail{
 			split: counter("db_query_digest_time_seconds_total",
 				"Statement time by digest and wait_class."+partial, instanceLabels("db_system_name", "digest", "wait_class")...),
-			load: counter("db_query_digest_load_seconds_total", "Statement time by digest, including statements in progress."+partial, labels...),
+			load: counter("db_query_digest_load_seconds_total", "Statement time by digest, including statements in progress."+partial,
+				labels...),
 			read: counter("db_query_digest_disk_read_bytes_total", "Bytes read from disk, by digest."+partial, labels...),
 			abandoned: counter("db_query_digest_abandoned_total",
 				"Statements whose client was gone before the reply, by digest. "+
@@ -49,15 +50,19 @@ func waits() family {
 				if in.Statements == nil {
 					continue
 				}
-				engine, t := string(in.Engine), in.Statements.Time
+
+				engine := string(in.Engine)
+				t := in.Statements.Time
 				for _, class := range state.WaitClasses() {
 					s.set(load, unsignedSeconds(in.Statements.Load.Of(class)), labelValues(&in.Instance, engine, string(class))...)
 					s.set(split, unsignedSeconds(t.Of(class)), labelValues(&in.Instance, engine, string(class))...)
 				}
+
 				s.set(read, float64(t.DiskReadBytes), labelValues(&in.Instance, engine)...)
 				s.set(abandoned, float64(in.Statements.Abandoned), labelValues(&in.Instance, engine)...)
 				longest = max(longest, len(in.Statements.Digests))
 			}
+
 			// Digests are sorted by total time. Iterate by rank, so that every instance gets its
 			// heaviest digests first.
 			perDigest := len(state.WaitClasses()) + 4
@@ -91,12 +96,14 @@ func (m digestDetail) send(s *scrape, in *state.Instance, d *state.Digest) {
 	if t := d.Load.Total(); t != 0 {
 		set(m.load, unsignedSeconds(t))
 	}
+
 	if d.Batched > 0 {
 		set(m.batched, float64(d.Batched))
 	}
 	if d.Time.DiskReadBytes > 0 {
 		set(m.read, float64(d.Time.DiskReadBytes))
 	}
+
 	for _, class := range state.WaitClasses() {
 		if t := d.Time.Of(class); t != 0 {
 			set(m.split, unsignedSeconds(t), string(class))

@@ -16,7 +16,8 @@ func TestTheDigestsSplitUsesWhatIsLeftOfTheScrape(t *testing.T) {
 		require.LessOrEqual(t, strings.Count(body, "\n")-strings.Count(body, "\n#")-1, 30_000)
 		require.Equal(t, 100*instances, strings.Count(body, "\ndb_query_digest_info{"))
 		require.Equal(t, complete, strings.Count(body, "\ndb_query_digest_time_seconds_total{") == 2*100*instances)
-		require.Equal(t, 2*instances, strings.Count(body, `time_seconds_total{container="postgres",db_system_name="postgresql",digest="00c0ffee00c0ffee"`),
+		require.Equal(t, 2*instances,
+			strings.Count(body, `time_seconds_total{container="postgres",db_system_name="postgresql",digest="00c0ffee00c0ffee"`),
 			"every instance has its heaviest digest")
 	}
 }

@@ -14,6 +14,7 @@ func fleet(t testing.TB, machines, instances int) ([]*Ledger, []Request) {
 	for i := range ledgers {
 		ledgers[i] = NewLedger(topology)
 	}
+
 	requests := make([]Request, instances)
 	for i := range requests {
 		cpus := int64(1) << (i % 4)
@@ -36,6 +37,7 @@ func TestChooseAllocatesNothing(t *testing.T) {
 		w.Nodes = nodes
 		l.Add(w)
 	}
+
 	for _, p := range Policies() {
 		i := 0
 		require.Zero(t, testing.AllocsPerRun(100, func() {
@@ -58,6 +60,7 @@ func BenchmarkPlaceFleet(b *testing.B) {
 			l.placed = l.placed[:0]
 			l.recompute()
 		}
+
 		next := 0
 		for i := range requests {
 			w := requests[i].Workload

@@ -46,12 +46,14 @@ func (r *reader) lastLevelCache(cpu int) (CPUSet, error) {
 	if err != nil {
 		return CPUSet{}, err
 	}
+
 	var last CPUSet
 	var highest int64
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), "index") {
 			continue
 		}
+
 		index := filepath.Join(dir, e.Name())
 		kind, err := os.ReadFile(filepath.Join(index, "type"))
 		if errors.Is(err, fs.ErrNotExist) || strings.TrimSpace(string(kind)) == "Instruction" {
@@ -60,6 +62,7 @@ func (r *reader) lastLevelCache(cpu int) (CPUSet, error) {
 		if err != nil {
 			return CPUSet{}, err
 		}
+
 		level, err := readInt(filepath.Join(index, "level"))
 		if errors.Is(err, fs.ErrNotExist) || err == nil && level <= highest {
 			continue
@@ -67,6 +70,7 @@ func (r *reader) lastLevelCache(cpu int) (CPUSet, error) {
 		if err != nil {
 			return CPUSet{}, err
 		}
+
 		shared, err := readCPUSet(filepath.Join(index, "shared_cpu_list"))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -74,7 +78,9 @@ func (r *reader) lastLevelCache(cpu int) (CPUSet, error) {
 		if err != nil {
 			return CPUSet{}, err
 		}
-		last, highest = shared, level
+
+		last = shared
+		highest = level
 	}
 	return last, nil
 }
@@ -95,6 +101,7 @@ func (r *reader) sockets(cpus CPUSet) ([]int, error) {
 			sockets = append(sockets, int(id))
 		}
 	}
+
 	slices.Sort(sockets)
 	return sockets, nil
 }

@@ -65,6 +65,7 @@ func (l *Ledger) freeCores(i int) [][]int {
 			used = used.Union(runsOn(n, p))
 		}
 	}
+
 	var free [][]int
 	for _, core := range n.Cores {
 		if !touches(used, core) {
@@ -78,7 +79,9 @@ func (l *Ledger) freeCores(i int) [][]int {
 // nodes. own is the number of missing dedicated CPUs. cpu is the resulting shortage for the other
 // workloads, in millicores.
 func (l *Ledger) lacksCores(i int, w *Workload, parts int64) (own, cpu int64) {
-	a, free, need := &l.accounts[i], l.freeCores(i), ownCPUs(w, parts)
+	a := &l.accounts[i]
+	free := l.freeCores(i)
+	need := ownCPUs(w, parts)
 	own = max(0, need-threads(free, w.Cores))
 	taken := int64(wholeCores(a.node, chooseCores(a.node, free, w, need)).Len())
 	return own, max(0, -subtract(a.cpu-taken*1000, min(own, maxCPU)*1000))
@@ -88,7 +91,8 @@ func (l *Ledger) lacksCores(i int, w *Workload, parts int64) (own, cpu int64) {
 // otherwise all shared CPUs. If there are too few free cores, it returns the shared CPUs, and missing
 // describes the shortage.
 func (l *Ledger) CPUs(w *Workload) (cpus CPUSet, missing []Rejection) {
-	has, parts := *w, int64(w.Nodes.Len())
+	has := *w
+	parts := int64(w.Nodes.Len())
 	for i := range l.accounts {
 		id := l.accounts[i].node.ID
 		if w.Cores == SharedCores || !w.Nodes.Contains(id) {
@@ -99,6 +103,7 @@ func (l *Ledger) CPUs(w *Workload) (cpus CPUSet, missing []Rejection) {
 			missing = append(missing, Rejection{Node: id, OwnCPUs: own, CPUMillicores: cpu, Unlimited: l.unlimited(i, own)})
 		}
 	}
+
 	for i := range l.accounts {
 		if w.Nodes.Contains(l.accounts[i].node.ID) {
 			cpus = cpus.Union(l.cpusFor(i, &has, parts))
@@ -166,9 +171,11 @@ func chooseCores(n *Node, free [][]int, w *Workload, need int64) CPUSet {
 				}
 			}
 			if t := threads(has, w.Cores); t > most && most < need || t >= need && t < most {
-				best, most = cache, t
+				best = cache
+				most = t
 			}
 		}
+
 		if most == 0 { // the caches are unknown, or no free cores remain
 			take(func([]int) bool { return true })
 			break

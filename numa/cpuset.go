@@ -26,6 +26,7 @@ func NewCPUSet(cpus ...int) CPUSet {
 			sorted = append(sorted, c)
 		}
 	}
+
 	slices.Sort(sorted)
 	sorted = slices.Compact(sorted)
 	if len(sorted) == 0 {
@@ -42,6 +43,7 @@ func ParseCPUSet(list string) (CPUSet, error) {
 	if list == "" {
 		return CPUSet{}, nil
 	}
+
 	var cpus []int
 	for item := range strings.SplitSeq(list, ",") {
 		first, last, isRange := strings.Cut(item, "-")
@@ -49,6 +51,7 @@ func ParseCPUSet(list string) (CPUSet, error) {
 		if err != nil {
 			return CPUSet{}, fmt.Errorf("parse CPU list %q: %w", list, err)
 		}
+
 		high := low
 		if isRange {
 			high, err = parseCPU(last)
@@ -59,10 +62,12 @@ func ParseCPUSet(list string) (CPUSet, error) {
 		if high < low {
 			return CPUSet{}, fmt.Errorf("parse CPU list %q: range %q is in descending order", list, item)
 		}
+
 		// Overlapping ranges are valid. Remove duplicates to bound memory usage.
 		if len(cpus)+high-low > 2*maxCPU {
 			cpus = NewCPUSet(cpus...).cpus
 		}
+
 		for c := low; c <= high; c++ {
 			cpus = append(cpus, c)
 		}
@@ -92,6 +97,7 @@ func (s CPUSet) String() string {
 		if b.Len() > 0 {
 			b.WriteByte(',')
 		}
+
 		b.WriteString(strconv.Itoa(s.cpus[i]))
 		if j > i {
 			b.WriteByte('-')

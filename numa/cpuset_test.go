@@ -24,6 +24,7 @@ func TestParseCPUSet(t *testing.T) {
 			require.Equal(t, want, got)
 		})
 	}
+
 	for _, list := range []string{"a", "0-", "-1", "3-1", "0,,1", "1,", "65536", "0-4294967295", "0-3:2/4", "+1", "0 1"} {
 		t.Run("the list "+list+" is refused", func(t *testing.T) {
 			_, err := ParseCPUSet(list)
@@ -45,13 +46,17 @@ func TestNewCPUSetLeavesOutNegativeNumbers(t *testing.T) {
 func TestCPUSetOperations(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		numbers := rapid.SliceOf(rapid.IntRange(0, 70))
-		a, b := NewCPUSet(numbers.Draw(t, "a")...), NewCPUSet(numbers.Draw(t, "b")...)
-		union, both, left := a.Union(b), a.Intersect(b), a.Minus(b)
+		a := NewCPUSet(numbers.Draw(t, "a")...)
+		b := NewCPUSet(numbers.Draw(t, "b")...)
+		union := a.Union(b)
+		both := a.Intersect(b)
+		left := a.Minus(b)
 		for cpu := range 72 {
 			require.Equal(t, a.Contains(cpu) || b.Contains(cpu), union.Contains(cpu))
 			require.Equal(t, a.Contains(cpu) && b.Contains(cpu), both.Contains(cpu))
 			require.Equal(t, a.Contains(cpu) && !b.Contains(cpu), left.Contains(cpu))
 		}
+
 		require.Equal(t, a.Len(), both.Len()+left.Len())
 		require.True(t, both.Union(left).Equal(a))
 		again, err := ParseCPUSet(union.String())
@@ -65,6 +70,7 @@ func FuzzParseCPUSet(f *testing.F) {
 	for _, s := range []string{"", "0", "0-3,8", "3-1", "65535-65536", "1,,2", "0-65535,0-65535,0-65535"} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, s string) {
 		set, err := ParseCPUSet(s)
 		if err != nil {

@@ -69,6 +69,7 @@ func (r *reader) nodesOf(dir string) CPUSet {
 	if nodes, known := r.attached[dir]; known {
 		return nodes
 	}
+
 	r.attached[dir] = CPUSet{} // prevents infinite recursion if the links form a cycle
 	nodes := CPUSet{}
 	if id, err := readInt(filepath.Join(dir, "numa_node")); err == nil {
@@ -80,16 +81,20 @@ func (r *reader) nodesOf(dir string) CPUSet {
 	} else {
 		nodes = r.nodesOf(filepath.Dir(dir))
 	}
+
 	r.attached[dir] = nodes
 	return nodes
 }
 
 // underlyingDevices returns the sysfs directories of a block device's underlying devices.
 func underlyingDevices(dir string) []string {
-	in, prefix := filepath.Join(dir, "slaves"), ""
+	in := filepath.Join(dir, "slaves")
+	prefix := ""
 	if strings.HasPrefix(filepath.Base(dir), "nvme-subsys") {
-		in, prefix = dir, "nvme" // controllers are symbolic links; disks have the same prefix but are directories
+		in = dir
+		prefix = "nvme" // controllers are symbolic links; disks have the same prefix but are directories
 	}
+
 	var parts []string
 	for _, name := range names(in) {
 		if part := target(filepath.Join(in, name)); part != "" && strings.HasPrefix(name, prefix) {

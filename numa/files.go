@@ -51,24 +51,29 @@ func parseMeminfo(r io.Reader, n *Node) error {
 		if f := strings.Fields(key); len(f) == 3 && f[0] == "Node" {
 			key = f[2]
 		}
+
 		switch key {
 		case "MemTotal", "MemFree", "Active(file)", "Inactive(file)":
 		default:
 			continue
 		}
+
 		size, err := parseKiB(value)
 		if err != nil {
 			return fmt.Errorf("%s: %w", key, err)
 		}
+
 		switch key {
 		case "MemTotal":
-			n.MemTotalBytes, hasTotal = size, true
+			n.MemTotalBytes = size
+			hasTotal = true
 		case "MemFree":
 			n.MemFreeBytes = size
 		default:
 			n.MemReclaimableBytes += size
 		}
 	}
+
 	if err := lines.Err(); err != nil {
 		return err
 	}
@@ -146,6 +151,7 @@ func readDistances(path string) ([]int, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var distances []int
 	for _, f := range strings.Fields(string(b)) {
 		d, err := strconv.Atoi(f)
@@ -161,7 +167,8 @@ func readDistances(path string) ([]int, error) {
 // cheap enough for polling.
 func ReadMemory(sysRoot string, n Node) (Node, error) {
 	dir := (&reader{sys: sysRoot}).nodeDir(n.ID)
-	n.MemFreeBytes, n.MemReclaimableBytes = 0, 0
+	n.MemFreeBytes = 0
+	n.MemReclaimableBytes = 0
 	err := readMeminfo(filepath.Join(dir, "meminfo"), &n)
 	if err == nil && len(n.HugePages) > 0 {
 		n.HugePages, err = readHugePages(filepath.Join(dir, "hugepages"))

@@ -36,6 +36,7 @@ func (l *Ledger) missingHugePages(w *Workload, nodes CPUSet, parts int64) (missi
 			if !nodes.Contains(n.ID) {
 				continue
 			}
+
 			own += w.hugeDemand(n.ID, size, parts)
 			free += size * n.HugePages[size].Free
 			for j := range l.placed {
@@ -45,6 +46,7 @@ func (l *Ledger) missingHugePages(w *Workload, nodes CPUSet, parts int64) (missi
 				}
 			}
 		}
+
 		if own > 0 && untouched > 0 {
 			missing += max(0, own-free)
 		}

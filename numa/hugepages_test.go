@@ -7,7 +7,10 @@ import (
 )
 
 func TestUntouchedHugePagesNeedFreePages(t *testing.T) {
-	const small, large = 2 << 20, 1 << 30
+	const (
+		small = 2 << 20
+		large = 1 << 30
+	)
 	machine := fixture(t, "2-socket") // 1Gi of small pages is free on node 0, and 512Mi on node 1
 	mapping := func(size, bytes int64) Workload {
 		return Workload{ID: "orders", UntouchedHugePages: map[int64]int64{size: bytes}}

@@ -47,6 +47,7 @@ func NewLedger(t *Topology, placed ...Workload) *Ledger {
 			l.accounts[i].freeHuge += size * pages.Free
 		}
 	}
+
 	l.recompute()
 	return l
 }
@@ -76,7 +77,10 @@ func (l *Ledger) Remove(id string) {
 func (l *Ledger) recompute() {
 	for i := range l.accounts {
 		a := &l.accounts[i]
-		a.cpu, a.memory, a.open, a.huge = a.cpus, a.node.MemTotalBytes, a.cpus/1000, a.freeHuge
+		a.cpu = a.cpus
+		a.memory = a.node.MemTotalBytes
+		a.open = a.cpus / 1000
+		a.huge = a.freeHuge
 	}
 	for i := range l.placed {
 		l.charge(&l.placed[i])
@@ -89,14 +93,17 @@ func (l *Ledger) charge(w *Workload) {
 		a := &l.accounts[i]
 		if w.Cores != SharedCores {
 			own := int64(wholeCores(a.node, runsOn(a.node, w)).Len())
-			a.cpu, a.open = subtract(a.cpu, own*1000), a.open-own
+			a.cpu = subtract(a.cpu, own*1000)
+			a.open = a.open - own
 		}
 		if !w.Nodes.Contains(a.node.ID) {
 			continue
 		}
+
 		if w.Cores == SharedCores {
 			a.cpu = subtract(a.cpu, part(w.CPUMillicores, parts))
 		}
+
 		a.memory = subtract(a.memory, part(w.MemoryBytes, parts))
 		a.huge = subtract(a.huge, w.hugeToMigrate(a.node.ID, parts))
 	}
@@ -174,6 +181,7 @@ func (l *Ledger) lacks(i int, w *Workload, parts int64) lack {
 	case a.node.MemTotalBytes <= 0:
 		return lack{noMemory: true}
 	}
+
 	short := lack{memory: max(0, -subtract(a.memoryFor(w, parts), part(w.MemoryBytes, parts)))}
 	if w.Cores == SharedCores {
 		short.cpu = max(0, -subtract(a.cpu, part(w.CPUMillicores, parts)))
@@ -183,9 +191,11 @@ func (l *Ledger) lacks(i int, w *Workload, parts int64) lack {
 	} else {
 		short.own, short.cpu = l.lacksCores(i, w, parts)
 	}
+
 	if len(w.UntouchedHugePages) > 0 {
 		short.huge = l.missingHugePages(w, a.nodeSet, parts)
 	}
+
 	short.apart = l.violatesAntiAffinity(i, w)
 	return short
 }
@@ -228,7 +238,8 @@ func (w *Workload) memoryOn(node int) int64 { return w.InUse[node] + w.HugePages
 // rounding makes small differences irrelevant. A newly started server therefore gets the best fit, and
 // two nodes with about half of the memory each rank equally.
 func (w *Workload) quartersToMigrate(bytes int64) int64 {
-	huge, inUse := sum(w.HugePages), sum(w.InUse)
+	huge := sum(w.HugePages)
+	inUse := sum(w.InUse)
 	whole := huge + max(w.MemoryBytes, inUse)
 	if whole <= 0 {
 		return 0
@@ -287,7 +298,8 @@ func (l *Ledger) MaxMemory(nodes CPUSet) int64 {
 // avoid overflow.
 func share(part, whole int64) int64 {
 	for whole > math.MaxInt64/2_000_000 {
-		part, whole = part>>1, whole>>1
+		part = part >> 1
+		whole = whole >> 1
 	}
 	return max(-whole, min(part, whole)) * 1_000_000 / whole
 }
@@ -296,15 +308,19 @@ func share(part, whole int64) int64 {
 // Unlike Place, it gives no reasons. It does not allocate for a single-node placement with shared cores.
 // The workload must not be in the ledger. r.Node is ignored.
 func (l *Ledger) Choose(r *Request) (CPUSet, bool) {
-	p, w := find(r.Policy), &r.Workload
+	p := find(r.Policy)
+	w := &r.Workload
 	if p == nil {
 		return CPUSet{}, false
 	}
+
 	w.Alone = w.Alone || p.alone
 	if l.mayStay(p, w) {
 		return w.Nodes, true
 	}
-	best, bestHere := -1, false
+
+	best := -1
+	bestHere := false
 	var least rank
 	for i := range l.accounts {
 		if l.lacks(i, w, 1) != (lack{}) {
@@ -313,9 +329,12 @@ func (l *Ledger) Choose(r *Request) (CPUSet, bool) {
 		// Prefer a node that w already uses, because part of its memory is there.
 		here := w.Nodes.Contains(l.accounts[i].node.ID)
 		if r := p.rank(l, i, w); best < 0 || here && !bestHere || here == bestHere && r.less(least) {
-			best, bestHere, least = i, here, r
+			best = i
+			bestHere = here
+			least = r
 		}
 	}
+
 	if best >= 0 {
 		return l.accounts[best].nodeSet, true
 	}
@@ -332,6 +351,7 @@ func (l *Ledger) mayStay(p *Policy, w *Workload) bool {
 	if parts == 0 || parts > 1 && !p.several {
 		return false
 	}
+
 	for i := range l.accounts {
 		if w.Nodes.Contains(l.accounts[i].node.ID) {
 			if l.lacks(i, w, int64(w.Nodes.Len())) != (lack{}) {

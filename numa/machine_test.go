@@ -32,16 +32,19 @@ func machine(t testing.TB, text string) string {
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
+
 		words := strings.Fields(line)
 		if words[0] != "node" {
 			attach(t, root, words)
 			continue
 		}
+
 		values := map[string]string{"threads": "1", "caches": "1"}
 		for _, w := range words[2:] {
 			key, value, _ := strings.Cut(w, "=")
 			values[key] = value
 		}
+
 		number := func(key string) int {
 			n, err := strconv.Atoi(values[key])
 			require.NoError(t, err, "%s in %q", key, line)
@@ -68,6 +71,7 @@ func machine(t testing.TB, text string) string {
 					sharers = append(sharers, other)
 				}
 			}
+
 			dir := fmt.Sprintf("cpu/cpu%d/", cpu)
 			write(dir+"topology/thread_siblings_list", NewCPUSet(siblings...).String())
 			write(dir+"topology/physical_package_id", values["socket"])
@@ -77,6 +81,7 @@ func machine(t testing.TB, text string) string {
 			writeCache(write, dir+"cache/index2/", "4", "Instruction", NewCPUSet(cpu))
 		}
 	}
+
 	write("cpu/online", online.String())
 	return root
 }
@@ -90,6 +95,7 @@ func attach(t testing.TB, root string, words []string) {
 			values[key] = value
 		}
 	}
+
 	bus := filepath.Join(root, "devices/pci0000:00", name)
 	require.NoError(t, os.MkdirAll(bus, 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(bus, "numa_node"), []byte(values["node"]+"\n"), 0o644))
@@ -97,6 +103,7 @@ func attach(t testing.TB, root string, words []string) {
 		link(t, root, filepath.Join("dev/block", words[2]), filepath.Join("devices/pci0000:00", name, "nvme/nvme0", name))
 		return
 	}
+
 	link(t, root, filepath.Join("class/net", name), filepath.Join("devices/pci0000:00", name, "net", name))
 	require.NoError(t, os.WriteFile(filepath.Join(bus, "net", name, "operstate"), []byte(values["state"]+"\n"), 0o644))
 }
@@ -146,6 +153,7 @@ func TestReadRealShapes(t *testing.T) {
 				require.Len(t, n.Cores[0], m.threads)
 				require.Len(t, n.Caches, m.caches)
 			}
+
 			require.Equal(t, m.sockets, sockets.Len())
 			var caches []string
 			for _, c := range topology.Nodes[m.nodes-1].Caches {

@@ -31,13 +31,16 @@ func (l *Ledger) nearest(w *Workload) (CPUSet, bool) {
 		if n < parts {
 			continue
 		}
+
 		var best uint
 		var least rank
 		for set := uint(1)<<parts - 1; set < 1<<n; set = nextOfSize(set) {
 			if r := l.rankSet(able[:n], set, w); best == 0 || r.less(least) {
-				best, least = set, r
+				best = set
+				least = r
 			}
 		}
+
 		var ids []int
 		for i, node := range able[:n] {
 			if best&(1<<i) != 0 {
@@ -69,6 +72,7 @@ func (l *Ledger) rankSet(able []int, set uint, w *Workload) rank {
 		if !w.Nodes.Contains(l.accounts[from].node.ID) {
 			r[0]++
 		}
+
 		there += w.memoryOn(l.accounts[from].node.ID)
 		r[4] += l.aboveBlue(from, w, int64(bits.OnesCount(set)))
 		r[5] += l.deviceDistance(from, w)
@@ -80,6 +84,7 @@ func (l *Ledger) rankSet(able []int, set uint, w *Workload) rank {
 			}
 		}
 	}
+
 	r[1] = w.quartersToMigrate(there)
 	return r
 }

@@ -63,17 +63,20 @@ func runScenario(t *testing.T, script string) string {
 		if strings.HasPrefix(line, "    ") {
 			continue // what was printed last time
 		}
+
 		out.WriteString(line + "\n")
 		words := strings.Fields(line)
 		if len(words) == 0 || strings.HasPrefix(line, "#") {
 			continue
 		}
+
 		switch words[0] {
 		case "topology":
 			empty = fixture(t, words[1])
 			topology = empty
 		case "reset":
-			topology, placed = empty, nil
+			topology = empty
+			placed = nil
 		case "placed":
 			placed = append(placed, parseRequest(t, topology, words[1:]).Workload)
 		case "place", "arrive":
@@ -83,7 +86,8 @@ func runScenario(t *testing.T, script string) string {
 				out.WriteString("    " + l + "\n")
 			}
 			if words[0] == "arrive" && err == nil {
-				r.Nodes, r.CPUs = NewCPUSet(p.Mems...), p.CPUs
+				r.Nodes = NewCPUSet(p.Mems...)
+				r.CPUs = p.CPUs
 				placed = append(placed, r.Workload)
 			}
 		case "plan":

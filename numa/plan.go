@@ -105,6 +105,7 @@ func (l *Ledger) bestStep(may func(*Workload) bool) (step, bool) {
 		if w.Nodes.Len() == 0 || !may(&w) {
 			continue
 		}
+
 		rest := before
 		rest.violations -= affinityViolations(&w, l.placed) - affinityViolations(&w, l.placed[i:i+1])
 		rest.spread -= spreadOf(&w)
@@ -112,11 +113,13 @@ func (l *Ledger) bestStep(may func(*Workload) bool) (step, bool) {
 		l.recompute()
 		for to := range l.accounts {
 			if s := (step{w: w, to: to, before: before}); l.try(&s, rest) && (!found || s.compare(&best) < 0) {
-				best, found = s, true
+				best = s
+				found = true
 			}
 		}
 		l.placed[i] = w
 	}
+
 	l.recompute()
 	return best, found
 }
@@ -128,24 +131,29 @@ func (l *Ledger) try(s *step, rest machineScore) bool {
 	if s.w.Nodes.Len() == 1 && s.w.Nodes.Contains(home) || l.lacks(s.to, &s.w, 1) != (lack{}) || l.aboveBlue(s.to, &s.w, 1) > 0 {
 		return false
 	}
-	s.bytes, s.far = s.w.MemoryBytes, l.deviceDistance(s.to, &s.w)
+
+	s.bytes = s.w.MemoryBytes
+	s.far = l.deviceDistance(s.to, &s.w)
 	if s.w.Nodes.Contains(home) {
 		s.bytes -= part(s.w.MemoryBytes, int64(s.w.Nodes.Len()))
 	}
+
 	there := s.arrived(l)
 	saved := append(l.spare[:0], l.accounts...)
 	l.charge(&there)
 	s.after = l.nodeScore()
 	copy(l.accounts, saved)
 	l.spare = saved
-	s.after.violations, s.after.spread = rest.violations+affinityViolations(&there, l.placed), rest.spread
+	s.after.violations = rest.violations + affinityViolations(&there, l.placed)
+	s.after.spread = rest.spread
 	return s.after.worth(s.before, s.bytes)
 }
 
 // arrived returns the workload as it would be after the move. The workload must not be in the ledger.
 func (s *step) arrived(l *Ledger) Workload {
 	there := s.w
-	there.Nodes, there.CPUs = l.accounts[s.to].nodeSet, CPUSet{}
+	there.Nodes = l.accounts[s.to].nodeSet
+	there.CPUs = CPUSet{}
 	if s.w.Cores != SharedCores {
 		there.CPUs = l.cpusFor(s.to, &s.w, 1)
 	}
@@ -159,7 +167,8 @@ func (s *step) compare(o *step) int {
 		}
 		return 1
 	}
-	return cmp.Or(cmp.Compare(isReplica(s), isReplica(o)), s.after.compare(o.after), cmp.Compare(s.far, o.far), cmp.Compare(s.bytes, o.bytes), cmp.Compare(s.w.ID, o.w.ID))
+	return cmp.Or(cmp.Compare(isReplica(s), isReplica(o)), s.after.compare(o.after), cmp.Compare(s.far, o.far),
+		cmp.Compare(s.bytes, o.bytes), cmp.Compare(s.w.ID, o.w.ID))
 }
 
 // apply applies a move to the ledger and returns its description.
@@ -270,9 +279,11 @@ func gainText(before, after machineScore, had, has [usualSizes]int64) string {
 	if before.violations > after.violations {
 		gains = append(gains, "it is separated from other instances of its cluster")
 	}
+
 	if n := before.spread - after.spread; n > 0 {
 		gains = append(gains, sizeText(n, math.Ceil)+" of its memory is no longer on a remote node")
 	}
+
 	for size := usualSizes - 1; size >= 0; size-- {
 		if n := has[size] - had[size]; n > 0 {
 			gains = append(gains, fmt.Sprintf("capacity for instances of %d CPUs and %s grows by %d",

@@ -12,7 +12,8 @@ import (
 
 // after returns a machine and who is there once the moves are made.
 func after(topology *Topology, placed []Workload, moves ...Move) (*Topology, []Workload) {
-	topology, placed = &Topology{Nodes: slices.Clone(topology.Nodes)}, slices.Clone(placed)
+	topology = &Topology{Nodes: slices.Clone(topology.Nodes)}
+	placed = slices.Clone(placed)
 	for _, m := range moves {
 		w := &placed[slices.IndexFunc(placed, func(w Workload) bool { return w.ID == m.ID })]
 		for i := range topology.Nodes {
@@ -21,14 +22,16 @@ func after(topology *Topology, placed []Workload, moves ...Move) (*Topology, []W
 			}
 		}
 		topology.Node(m.To).MemFreeBytes -= w.MemoryBytes
-		w.Nodes, w.CPUs = NewCPUSet(m.To), m.CPUs
+		w.Nodes = NewCPUSet(m.To)
+		w.CPUs = m.CPUs
 	}
 	return topology, placed
 }
 
 func TestEachMoveOfAPlanIsAnImprovementAndNobodyMovesTwice(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		topology, placed := drawTopology(t), drawPlaced(t)
+		topology := drawTopology(t)
+		placed := drawPlaced(t)
 		b := Cautious()
 		b.Moves = rapid.IntRange(0, 8).Draw(t, "moves")
 		b.Since = time.Duration(rapid.IntRange(0, 30).Draw(t, "minutes since a move")) * time.Minute
@@ -41,6 +44,7 @@ func TestEachMoveOfAPlanIsAnImprovementAndNobodyMovesTwice(t *testing.T) {
 		if b.Since < b.Gap {
 			require.Empty(t, moves)
 		}
+
 		var moved []string
 		for _, m := range moves {
 			require.NotContains(t, moved, m.ID)
@@ -60,7 +64,8 @@ func TestEachMoveOfAPlanIsAnImprovementAndNobodyMovesTwice(t *testing.T) {
 
 func TestPlanningConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		topology, placed := drawTopology(t), drawPlaced(t)
+		topology := drawTopology(t)
+		placed := drawPlaced(t)
 		b := Cautious()
 		b.Moves = len(placed)
 		for range len(placed) + 1 {

@@ -151,12 +151,14 @@ func Place(t *Topology, placed []Workload, r Request) (Placement, error) {
 		// Restrict the topology to the requested node.
 		t = &Topology{Nodes: []Node{*node}}
 	}
+
 	others := slices.DeleteFunc(slices.Clone(placed), func(w Workload) bool { return w.ID == r.ID })
 	l := NewLedger(t, others...)
 	for i := range l.accounts {
 		a := &l.accounts[i]
 		a.others = max(0, a.others-r.InUse[a.node.ID])
 	}
+
 	p, err := l.Place(&r)
 	if err != nil && r.Node != nil {
 		return Placement{}, fmt.Errorf("requested NUMA node %d: %w", *r.Node, err)

@@ -21,6 +21,7 @@ func drawTopology(t *rapid.T) *Topology {
 		if id > 0 && rapid.IntRange(0, 9).Draw(t, "gap") == 0 {
 			continue
 		}
+
 		n := Node{ID: id}
 		caches := rapid.IntRange(1, 3).Draw(t, "caches")
 		sharers := make([][]int, caches)
@@ -34,18 +35,21 @@ func drawTopology(t *rapid.T) *Topology {
 				cpu++
 			}
 		}
+
 		n.CPUs = NewCPUSet(cpus...)
 		for _, s := range sharers {
 			if len(s) > 0 {
 				n.Caches = append(n.Caches, NewCPUSet(s...))
 			}
 		}
+
 		n.MemTotalBytes = rapid.Int64Range(0, 64).Draw(t, "memory") * gib
 		n.MemFreeBytes = rapid.Int64Range(0, n.MemTotalBytes).Draw(t, "free")
 		n.HugePages = map[int64]HugePages{2 << 20: {Free: rapid.Int64Range(0, 3).Draw(t, "free huge pages") * 512}}
 		n.MemReclaimableBytes = rapid.Int64Range(0, n.MemTotalBytes-n.MemFreeBytes).Draw(t, "cache")
 		topology.Nodes = append(topology.Nodes, n)
 	}
+
 	for i := range topology.Nodes {
 		for range topology.Nodes {
 			topology.Nodes[i].Distances = append(topology.Nodes[i].Distances, rapid.IntRange(11, 14).Draw(t, "distance"))
@@ -75,7 +79,9 @@ func drawWorkload(t *rapid.T, id string) Workload {
 	w := drawNewcomer(t, id)
 	w.Nodes = NewCPUSet(rapid.SliceOfN(rapid.IntRange(0, 6), 0, 2).Draw(t, "nodes of "+id)...)
 	w.CPUs = NewCPUSet(rapid.SliceOfN(rapid.IntRange(0, 30), 0, 4).Draw(t, "cpus of "+id)...)
-	w.HugePages = map[int]int64{rapid.IntRange(0, 6).Draw(t, "home of huge pages of "+id): rapid.Int64Range(0, 9).Draw(t, "huge pages of "+id) * gib}
+	w.HugePages = map[int]int64{
+		rapid.IntRange(0, 6).Draw(t, "home of huge pages of "+id): rapid.Int64Range(0, 9).Draw(t, "huge pages of "+id) * gib,
+	}
 	return w
 }
 
@@ -103,7 +109,8 @@ func arrive(t *rapid.T, topology *Topology, policy string, after func(placed []W
 		if err != nil {
 			continue
 		}
-		w.Nodes, w.CPUs = NewCPUSet(p.Mems...), p.CPUs
+		w.Nodes = NewCPUSet(p.Mems...)
+		w.CPUs = p.CPUs
 		placed = append(placed, w)
 		after(placed)
 	}
@@ -111,7 +118,8 @@ func arrive(t *rapid.T, topology *Topology, policy string, after func(placed []W
 
 func TestPlaceIsDeterministicAndIgnoresOrder(t *testing.T) {
 	forEachPolicy(t, func(t *rapid.T, policy string) {
-		topology, placed := drawTopology(t), drawPlaced(t)
+		topology := drawTopology(t)
+		placed := drawPlaced(t)
 		r := Request{Workload: drawWorkload(t, "new"), Policy: policy}
 		want, wantErr := Place(topology, placed, r)
 		again, againErr := Place(topology, placed, r)
@@ -134,7 +142,8 @@ func TestPlaceStaysWithinItsNodesAndTheirRoom(t *testing.T) {
 		topology := drawTopology(t)
 		arrive(t, topology, policy, func(placed []Workload) {
 			var all CPUSet
-			cpu, memory := map[int]int64{}, map[int]int64{}
+			cpu := map[int]int64{}
+			memory := map[int]int64{}
 			for _, w := range placed {
 				parts := int64(w.Nodes.Len())
 				require.Positive(t, parts)
@@ -152,11 +161,13 @@ func TestPlaceStaysWithinItsNodesAndTheirRoom(t *testing.T) {
 						cpu[id] += 1000 * int64(w.CPUs.Intersect(node.CPUs).Len())
 					}
 				}
+
 				if w.Cores != SharedCores {
 					require.GreaterOrEqual(t, int64(w.CPUs.Len())*1000, w.CPUMillicores)
 				}
 				require.Zero(t, w.CPUs.Minus(all).Len(), "CPUs of another node")
 			}
+
 			for _, n := range topology.Nodes {
 				require.LessOrEqual(t, cpu[n.ID], int64(n.CPUs.Len())*1000)
 				require.LessOrEqual(t, memory[n.ID], n.MemTotalBytes)
@@ -172,7 +183,8 @@ func TestExclusiveCoresAreDisjoint(t *testing.T) {
 			for _, n := range topology.Nodes {
 				for _, core := range n.Cores {
 					var on []string
-					own, threads := false, 0
+					own := false
+					threads := 0
 					for _, w := range placed {
 						if used := w.CPUs.Intersect(NewCPUSet(core...)).Len(); used > 0 {
 							on = append(on, w.ID)
@@ -182,6 +194,7 @@ func TestExclusiveCoresAreDisjoint(t *testing.T) {
 							}
 						}
 					}
+
 					require.False(t, own && len(on) > 1, "core %v is shared by %v", core, on)
 					require.LessOrEqual(t, threads, 1, "core %v has both threads in use", core)
 				}
@@ -249,15 +262,18 @@ func TestPlaceNeverMovesAnInstanceBecauseAnotherCame(t *testing.T) {
 
 func TestReturningInstanceGetsTheSamePlacement(t *testing.T) {
 	forEachPolicy(t, func(t *rapid.T, policy string) {
-		topology, placed := drawTopology(t), drawPlaced(t)
+		topology := drawTopology(t)
+		placed := drawPlaced(t)
 		l := NewLedger(topology, placed...)
 		r := Request{Workload: drawNewcomer(t, "new"), Policy: policy}
 		first, err := l.Place(&r)
 		if err != nil {
 			return
 		}
+
 		there := r.Workload
-		there.Nodes, there.CPUs = NewCPUSet(first.Mems...), first.CPUs
+		there.Nodes = NewCPUSet(first.Mems...)
+		there.CPUs = first.CPUs
 		l.Add(there)
 		l.Remove("new")
 		second, err := l.Place(&r)
@@ -268,7 +284,8 @@ func TestReturningInstanceGetsTheSamePlacement(t *testing.T) {
 
 // grant gives a node what a rejection says it lacks, and nothing more.
 func grant(topology *Topology, placed []Workload, r Rejection) (*Topology, []Workload) {
-	more, rest := &Topology{Nodes: slices.Clone(topology.Nodes)}, []Workload{}
+	more := &Topology{Nodes: slices.Clone(topology.Nodes)}
+	rest := []Workload{}
 	n := more.Node(r.Node)
 	for _, w := range placed {
 		if slices.Contains(r.Leave, w.ID) {
@@ -283,6 +300,7 @@ func grant(topology *Topology, placed []Workload, r Rejection) (*Topology, []Wor
 		}
 		rest = append(rest, w)
 	}
+
 	n.MemTotalBytes += r.MemoryBytes
 	n.MemFreeBytes += r.MemoryBytes
 	n.Cores = slices.Clone(n.Cores)
@@ -296,7 +314,8 @@ func grant(topology *Topology, placed []Workload, r Rejection) (*Topology, []Wor
 
 func TestARejectedNodeFitsWithExactlyWhatItLacked(t *testing.T) {
 	forEachPolicy(t, func(t *rapid.T, policy string) {
-		topology, placed := drawTopology(t), drawPlaced(t)
+		topology := drawTopology(t)
+		placed := drawPlaced(t)
 		r := Request{Workload: drawWorkload(t, "new"), Policy: policy}
 		_, err := Place(topology, placed, r)
 		if err == nil {
@@ -331,11 +350,13 @@ func TestARejectedNodeFitsWithExactlyWhatItLacked(t *testing.T) {
 
 func TestMoreRoomNeverMakesARequestImpossible(t *testing.T) {
 	forEachPolicy(t, func(t *rapid.T, policy string) {
-		topology, placed := drawTopology(t), drawPlaced(t)
+		topology := drawTopology(t)
+		placed := drawPlaced(t)
 		r := Request{Workload: drawWorkload(t, "new"), Policy: policy}
 		if _, err := Place(topology, placed, r); err != nil {
 			return
 		}
+
 		_, err := Place(topology, placed[:len(placed)/2], r)
 		require.NoError(t, err, "fewer instances must not make less room")
 		more, _ := grant(topology, nil, Rejection{
@@ -349,7 +370,8 @@ func TestMoreRoomNeverMakesARequestImpossible(t *testing.T) {
 
 func TestOneNodeIsTakenWheneverOneHasRoom(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		topology, placed := drawTopology(t), drawPlaced(t)
+		topology := drawTopology(t)
+		placed := drawPlaced(t)
 		r := Request{Workload: drawNewcomer(t, "new")}
 		_, alone := Place(topology, placed, r)
 		r.Policy = "minimal-nodes"
@@ -361,7 +383,8 @@ func TestOneNodeIsTakenWheneverOneHasRoom(t *testing.T) {
 func TestDeviceLocalityIsOnlyAPreference(t *testing.T) {
 	for _, policy := range []string{SingleNode, "pack"} {
 		t.Run(policy, rapid.MakeCheck(func(t *rapid.T) {
-			topology, placed := drawTopology(t), drawPlaced(t)
+			topology := drawTopology(t)
+			placed := drawPlaced(t)
 			r := Request{Workload: drawNewcomer(t, "new"), Policy: policy}
 			r.Blue = nil // which goes before
 			p, err := Place(topology, placed, r)
@@ -375,6 +398,7 @@ func TestDeviceLocalityIsOnlyAPreference(t *testing.T) {
 					require.LessOrEqual(t, l.deviceDistance(chosen, &r.Workload), l.deviceDistance(i, &r.Workload))
 				}
 			}
+
 			r.Near = CPUSet{}
 			_, without := Place(topology, placed, r)
 			require.Equal(t, without == nil, err == nil)
@@ -384,12 +408,14 @@ func TestDeviceLocalityIsOnlyAPreference(t *testing.T) {
 
 func TestBlueThresholdIsOnlyAPreference(t *testing.T) {
 	forEachPolicy(t, func(t *rapid.T, policy string) {
-		topology, placed := drawTopology(t), drawPlaced(t)
+		topology := drawTopology(t)
+		placed := drawPlaced(t)
 		r := Request{Workload: drawNewcomer(t, "new"), Policy: policy}
 		r.Cluster = "" // to keep one apart goes before
 		for _, n := range topology.Nodes {
 			r.Blue[n.ID] = rapid.Int64Range(0, 3).Draw(t, "parts for a node")
 		}
+
 		p, err := Place(topology, placed, r)
 		for _, n := range topology.Nodes {
 			one := r
@@ -399,6 +425,7 @@ func TestBlueThresholdIsOnlyAPreference(t *testing.T) {
 				require.Less(t, r.Blue[p.Node], int64(2), "node %d would stay below", n.ID)
 			}
 		}
+
 		r.Blue = nil
 		_, without := Place(topology, placed, r)
 		require.Equal(t, without == nil, err == nil)
@@ -413,12 +440,15 @@ func TestHugePagesOfSeveralNewcomersHaveRoomBesideAllElse(t *testing.T) {
 			r := Request{Workload: drawNewcomer(t, fmt.Sprintf("db-%d", i)), Policy: policy}
 			r.HugePages = map[int]int64{99: rapid.Int64Range(0, 20).Draw(t, "huge pages that come") * gib}
 			if p, err := l.Place(&r); err == nil {
-				r.Nodes, r.CPUs = NewCPUSet(p.Mems...), p.CPUs
+				r.Nodes = NewCPUSet(p.Mems...)
+				r.CPUs = p.CPUs
 				l.Add(r.Workload)
 			}
 		}
+
 		for _, n := range topology.Nodes {
-			left, toMake := n.MemFreeBytes+n.MemReclaimableBytes, -n.HugePages[2<<20].Free*(2<<20)
+			left := n.MemFreeBytes + n.MemReclaimableBytes
+			toMake := -n.HugePages[2<<20].Free * (2 << 20)
 			for _, w := range l.placed {
 				if w.Nodes.Contains(n.ID) {
 					left -= part(w.MemoryBytes, int64(w.Nodes.Len()))
@@ -432,7 +462,8 @@ func TestHugePagesOfSeveralNewcomersHaveRoomBesideAllElse(t *testing.T) {
 
 func TestARunningInstanceStaysWithItsMemoryWhereverThatHasRoom(t *testing.T) {
 	forEachPolicy(t, func(t *rapid.T, policy string) {
-		topology, placed := drawTopology(t), drawPlaced(t)
+		topology := drawTopology(t)
+		placed := drawPlaced(t)
 		r := Request{Workload: drawNewcomer(t, "running"), Policy: policy}
 		r.Cluster = "" // to keep one apart goes before
 		home := rapid.SampledFrom(topology.Nodes).Draw(t, "home").ID
@@ -442,6 +473,7 @@ func TestARunningInstanceStaysWithItsMemoryWhereverThatHasRoom(t *testing.T) {
 		if _, err := Place(topology, placed, alone); err != nil || r.MemoryBytes == 0 {
 			return
 		}
+
 		p, err := Place(topology, placed, r)
 		require.NoError(t, err)
 		require.Equal(t, []int{home}, p.Mems)
@@ -457,6 +489,7 @@ func TestTheNodesOfASetAreTheNearest(t *testing.T) {
 		if err != nil || len(p.Mems) != 2 {
 			return
 		}
+
 		apart := func(a, b int) int { return max(topology.Nodes[a].Distances[b], topology.Nodes[b].Distances[a]) }
 		index := func(id int) int {
 			return slices.IndexFunc(topology.Nodes, func(n Node) bool { return n.ID == id })
@@ -476,7 +509,8 @@ func TestTheNodesOfASetAreTheNearest(t *testing.T) {
 
 func TestAnExplicitNodeIsTheOneOrAnError(t *testing.T) {
 	forEachPolicy(t, func(t *rapid.T, policy string) {
-		topology, placed := drawTopology(t), drawPlaced(t)
+		topology := drawTopology(t)
+		placed := drawPlaced(t)
 		node := rapid.IntRange(-1, 7).Draw(t, "explicit")
 		p, err := Place(topology, placed, Request{Workload: drawWorkload(t, "new"), Policy: policy, Node: &node})
 		if err == nil {
@@ -498,7 +532,8 @@ func TestAbsurdSizesDoNotWrapAround(t *testing.T) {
 	}
 	forEachPolicy(t, func(t *rapid.T, policy string) {
 		for _, cores := range []Cores{SharedCores, OwnCores} {
-			_, err := Place(topology, placed, Request{Workload: Workload{ID: "new", CPUMillicores: most, MemoryBytes: most, Cores: cores}, Policy: policy})
+			_, err := Place(topology, placed,
+				Request{Workload: Workload{ID: "new", CPUMillicores: most, MemoryBytes: most, Cores: cores}, Policy: policy})
 			require.ErrorContains(t, err, "node 0 lacks ")
 		}
 		_, err := Place(topology, placed, Request{Workload: Workload{ID: "new"}, Policy: policy})

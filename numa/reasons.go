@@ -57,6 +57,7 @@ func (r Rejection) String() string {
 	case r.NoMemory:
 		return "has no memory"
 	}
+
 	var lacks, all []string
 	if r.MemoryBytes > 0 {
 		memory := sizeText(r.MemoryBytes, math.Ceil) + " of memory"
@@ -68,6 +69,7 @@ func (r Rejection) String() string {
 	if r.FreeHugeBytes > 0 {
 		lacks = append(lacks, sizeText(r.FreeHugeBytes, math.Ceil)+" of free huge pages")
 	}
+
 	if r.CPUMillicores > r.OwnCPUs*1000 { // otherwise both values describe the same shortage
 		lacks = append(lacks, fmt.Sprintf("%dm CPU", r.CPUMillicores))
 	}
@@ -78,6 +80,7 @@ func (r Rejection) String() string {
 		}
 		lacks = append(lacks, own)
 	}
+
 	if len(lacks) > 0 {
 		all = append(all, "lacks "+strings.Join(lacks, " and "))
 	}
@@ -105,8 +108,12 @@ func (l *Ledger) reject(i int, w *Workload, parts int64) Rejection {
 		rest.recompute()
 		short = rest.lacks(i, w, parts)
 	}
-	r.NoCPUs, r.NoMemory = short.noCPUs, short.noMemory
-	r.CPUMillicores, r.MemoryBytes, r.OwnCPUs = short.cpu, short.memory, short.own
+
+	r.NoCPUs = short.noCPUs
+	r.NoMemory = short.noMemory
+	r.CPUMillicores = short.cpu
+	r.MemoryBytes = short.memory
+	r.OwnCPUs = short.own
 	r.FreeHugeBytes = short.huge
 	r.Unlimited = l.unlimited(i, r.OwnCPUs)
 	if r.MemoryBytes > 0 {
@@ -117,7 +124,8 @@ func (l *Ledger) reject(i int, w *Workload, parts int64) Rejection {
 
 // Place is like Choose, but also selects the CPUs and explains the choice.
 func (l *Ledger) Place(r *Request) (Placement, error) {
-	w, policy := &r.Workload, find(r.Policy)
+	w := &r.Workload
+	policy := find(r.Policy)
 	switch {
 	case policy == nil:
 		return Placement{}, fmt.Errorf("unknown placement policy %q: valid policies are %s", r.Policy, policyNames())
@@ -126,6 +134,7 @@ func (l *Ledger) Place(r *Request) (Placement, error) {
 	case w.Cores != SharedCores && w.Cores != OwnCores && w.Cores != OneThread:
 		return Placement{}, fmt.Errorf("place %q: cores %q must be shared, %q or %q", w.ID, w.Cores, OwnCores, OneThread)
 	}
+
 	nodes, ok := l.Choose(r)
 	if !ok {
 		e := &NoRoomError{ID: w.ID, several: policy.several && len(l.accounts) > 1}
@@ -134,6 +143,7 @@ func (l *Ledger) Place(r *Request) (Placement, error) {
 		}
 		return Placement{}, e
 	}
+
 	why := policy.why
 	switch {
 	case nodes.Equal(w.Nodes):
@@ -141,6 +151,7 @@ func (l *Ledger) Place(r *Request) (Placement, error) {
 	case len(l.accounts) > 1:
 		why += preferencesText(w)
 	}
+
 	p := Placement{Policy: policy.Name, Node: nodes.First(), Mems: nodes.List(), Own: w.Cores != SharedCores}
 	parts := int64(nodes.Len())
 	for i := range l.accounts {
@@ -166,6 +177,7 @@ func preferencesText(w *Workload) string {
 	if w.Near.Len() > 0 {
 		all = append(all, "the distance to its devices")
 	}
+
 	if len(all) == 0 {
 		return ""
 	}
@@ -178,15 +190,18 @@ func (l *Ledger) reason(i int, w *Workload, parts int64) string {
 	if l.lacks(i, w, parts) != (lack{}) {
 		return fmt.Sprintf("node %d is rejected: it %s", a.node.ID, l.reject(i, w, parts))
 	}
+
 	name := fmt.Sprintf("node %d", a.node.ID)
 	if w.Near.Contains(a.node.ID) {
 		name += " (local to its devices)"
 	}
+
 	memory := sizeText(a.memoryFor(w, parts)-part(w.MemoryBytes, parts), math.Floor)
 	if w.Cores != SharedCores {
 		taken := wholeCores(a.node, l.cpusFor(i, w, parts)).Len()
 		return fmt.Sprintf("%s would have %s of memory and %dm CPU left outside the dedicated cores", name, memory, a.cpu-int64(taken)*1000)
 	}
+
 	left := fmt.Sprintf("%s would have %s of memory and %dm CPU left", name, memory, a.cpu-part(w.CPUMillicores, parts))
 	if l.aboveBlue(i, w, parts) > 0 {
 		left += ", and would exceed its blue threshold"

@@ -13,7 +13,9 @@ var spread = Policy{
 	rank: func(l *Ledger, node int, w *Workload) rank {
 		alike, others := l.clusterMembers(node, w)
 		free := l.freeAfter(node, w)
-		return rank{alike, others, l.toMove(node, w), l.aboveBlue(node, w, 1), -(free / localityTolerance), l.deviceDistance(node, w), -free}
+		return rank{
+			alike, others, l.toMove(node, w), l.aboveBlue(node, w, 1), -(free / localityTolerance), l.deviceDistance(node, w), -free,
+		}
 	},
 }
 
@@ -23,6 +25,7 @@ func (l *Ledger) clusterMembers(node int, w *Workload) (alike, others int64) {
 	if w.Cluster == "" {
 		return 0, 0
 	}
+
 	for i := range l.placed {
 		p := &l.placed[i]
 		switch {

@@ -85,13 +85,16 @@ func (t *Topology) Only(cpus CPUSet) *Topology {
 				cores = append(cores, left.List())
 			}
 		}
+
 		var caches []CPUSet
 		for _, c := range n.Caches {
 			if left := c.Intersect(cpus); left.Len() > 0 {
 				caches = append(caches, left)
 			}
 		}
-		n.Cores, n.Caches = cores, caches
+
+		n.Cores = cores
+		n.Caches = caches
 	}
 	return out
 }
@@ -113,6 +116,7 @@ func Read(sysRoot, procRoot string) (*Topology, error) {
 	if err := r.readCPUs(); err != nil {
 		return nil, fmt.Errorf("read CPU topology: %w", err)
 	}
+
 	ids, err := r.nodeIDs()
 	if errors.Is(err, fs.ErrNotExist) {
 		node, err := r.onlyNode()
@@ -124,6 +128,7 @@ func Read(sysRoot, procRoot string) (*Topology, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list NUMA nodes: %w", err)
 	}
+
 	t := &Topology{Nodes: make([]Node, 0, len(ids))}
 	for _, id := range ids {
 		node, err := r.node(id, ids)
@@ -132,6 +137,7 @@ func Read(sysRoot, procRoot string) (*Topology, error) {
 		}
 		t.Nodes = append(t.Nodes, node)
 	}
+
 	r.devices(t)
 	return t, nil
 }
@@ -144,11 +150,13 @@ func (r *reader) readCPUs() error {
 	if online.Len() == 0 {
 		return errors.New("no CPU is online")
 	}
+
 	// Kernels before 4.15 have no such file; without it nothing is isolated.
 	isolated, err := readCPUSet(filepath.Join(r.sys, "devices/system/cpu/isolated"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	r.cpus = online.Minus(isolated)
 	return nil
 }
@@ -164,6 +172,7 @@ func (r *reader) nodeIDs() ([]int, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	online, _ := readCPUSet(filepath.Join(r.sys, "devices/system/node/online")) // without it, every node counts
 	var ids []int
 	for _, e := range entries {
@@ -175,9 +184,11 @@ func (r *reader) nodeIDs() ([]int, error) {
 			ids = append(ids, id)
 		}
 	}
+
 	if len(ids) == 0 {
 		return nil, fs.ErrNotExist
 	}
+
 	slices.Sort(ids)
 	return ids, nil
 }

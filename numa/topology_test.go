@@ -120,6 +120,7 @@ func TestReadRefusesADamagedTree(t *testing.T) {
 			require.ErrorContains(t, err, damage.want)
 		})
 	}
+
 	t.Run("no tree at all", func(t *testing.T) {
 		_, err := Read(t.TempDir(), t.TempDir())
 		require.ErrorIs(t, err, os.ErrNotExist)

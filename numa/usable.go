@@ -16,7 +16,8 @@ func smallestFitCount(cpu, memory int64) int64 { return max(0, min(cpu/usualCPU,
 // of that size could use, and returns the sum in units of the smallest size. Less free capacity never
 // scores higher.
 func usable(cpu, memory int64) int64 {
-	n, sum := smallestFitCount(cpu, memory), int64(0)
+	n := smallestFitCount(cpu, memory)
+	sum := int64(0)
 	for size := range usualSizes {
 		sum += n >> size << size
 	}
@@ -34,7 +35,8 @@ func (l *Ledger) lost(i int, w *Workload) int64 {
 // filling the node with instances of one size, averaged over sizes of 2, 4, 8 and 16 CPUs with 4 GiB of
 // memory per CPU.
 func Stranded(cpuMillicores, memoryBytes int64) (cpu, memory int64) {
-	cpu, memory = max(0, cpuMillicores), max(0, memoryBytes)
+	cpu = max(0, cpuMillicores)
+	memory = max(0, memoryBytes)
 	used := usable(cpu, memory)
 	return cpu - used*usualCPU/usualSizes, memory - used*(usualMemory/usualSizes)
 }

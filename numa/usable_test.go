@@ -28,7 +28,8 @@ func TestStrandedCapacityFitsNoUsualSize(t *testing.T) {
 
 func TestUsableNeverGrowsWhenSomethingIsTaken(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		cpu, memory := rapid.Int64().Draw(t, "cpu"), rapid.Int64().Draw(t, "memory")
+		cpu := rapid.Int64().Draw(t, "cpu")
+		memory := rapid.Int64().Draw(t, "memory")
 		less := rapid.Int64Range(0, 1<<40).Draw(t, "taken")
 		require.GreaterOrEqual(t, usable(cpu, memory), usable(subtract(cpu, less), memory))
 		require.GreaterOrEqual(t, usable(cpu, memory), usable(cpu, subtract(memory, less)))

@@ -56,6 +56,7 @@ func FuzzApply(f *testing.F) {
 		if proto.Unmarshal(wire, &r) != nil {
 			return // gRPC would not hand it on either
 		}
+
 		r.DryRun = true
 		node := newFixture(t)
 		node.AddInstance(t, "/db/orders", "orders")
@@ -72,12 +73,16 @@ func FuzzApply(f *testing.F) {
 
 // FuzzQuestions sends whatever comes over the wire to each other method that has one answer.
 func FuzzQuestions(f *testing.F) {
-	methods := slices.DeleteFunc(slices.Clone(agentpb.Agent_ServiceDesc.Methods), func(m grpc.MethodDesc) bool { return m.MethodName == "Apply" })
+	methods := slices.DeleteFunc(slices.Clone(agentpb.Agent_ServiceDesc.Methods),
+		func(m grpc.MethodDesc) bool { return m.MethodName == "Apply" })
 	for i := range methods {
-		for _, wire := range []string{"", "\x0a\x06orders", "\x0a\x06orders\x12\x02\x08\x01\x1a\x06\x08\xff\xff\xff\xff\x7f", "\x0a\x0e192.0.2.1:5432"} {
+		for _, wire := range []string{
+			"", "\x0a\x06orders", "\x0a\x06orders\x12\x02\x08\x01\x1a\x06\x08\xff\xff\xff\xff\x7f", "\x0a\x0e192.0.2.1:5432",
+		} {
 			f.Add(uint8(i), []byte(wire))
 		}
 	}
+
 	node := newFixture(f)
 	node.AddInstance(f, "/db/orders", "orders")
 	s := NewServer(node.agent(f), slog.New(slog.DiscardHandler))
@@ -88,6 +93,7 @@ func FuzzQuestions(f *testing.F) {
 		if m.MethodName == "Reach" {
 			cancel() // no stranger is called
 		}
+
 		before := node.Content(t)
 		reply, err := m.Handler(s, ctx, func(r any) error { return proto.Unmarshal(wire, r.(proto.Message)) }, nil)
 		if err == nil {

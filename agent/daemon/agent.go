@@ -223,7 +223,9 @@ func (a *Agent) recover() error {
 
 // wire creates the components that recovery does not need. Each depends only on those before it.
 func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
-	cfg, h, log := &a.cfg, a.host, a.log
+	cfg := &a.cfg
+	h := a.host
+	log := a.log
 	a.runtime = cri.New(cfg.Runtime, cfg.RuntimeSocket, filepath.Join(cfg.ProcRoot, "1/root"), log)
 	a.kubelet = kubelet.NewMonitor(h, a.sources.api, log)
 	a.probes = collect.NewProbes(h, a.sources.secrets, cfg.ProbeLogins, log)
@@ -256,7 +258,8 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 		MemoryLowered: a.usable.MemoryLowered,
 		Pods:          a.sources.running,
 	})
-	a.autoscale.Cgroups, a.autoscale.Pods = h.Cgroups(), a.sources.running
+	a.autoscale.Cgroups = h.Cgroups()
+	a.autoscale.Pods = a.sources.running
 	a.idle = autoscale.NewIdleVolumes(h)
 	a.loadTrends()
 	a.placement = placement.New(placement.Config{
@@ -279,7 +282,9 @@ func (a *Agent) wire(systemd resize.Systemd, history resize.History) {
 	a.discovery = collect.NewDiscovery(a.sources.instances, cfg.Discover, log, a.probes, a.statements)
 	a.resources = collect.NewResources(h, a.kubelet, a.placement, cfg.Discover)
 	a.usage = collect.NewUsage(h, cfg.Discover)
-	a.resources.Lanes, a.usage.Lanes, a.statements.Lanes = &a.lanes, &a.lanes, &a.lanes
+	a.resources.Lanes = &a.lanes
+	a.usage.Lanes = &a.lanes
+	a.statements.Lanes = &a.lanes
 	a.gap = collect.NewGap(cfg.StateDir)
 	a.errorLogs = errorlog.NewMonitor(h.ProcRoot())
 	a.postgresFiles = pgfiles.NewMonitor(h.ProcRoot())
@@ -303,7 +308,8 @@ func (a *Agent) Run(ctx context.Context) error {
 	kernel.ForgetTypes()
 	debug.FreeOSMemory()
 	if err := a.host.Disk().Try(a.statements.TakeOver); err != nil {
-		a.log.Warn("users and prepared statements of open connections are unknown until the clients reconnect", "component", "agent", "err", err)
+		a.log.Warn("users and prepared statements of open connections are unknown until the clients reconnect", "component", "agent",
+			"err", err)
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
@@ -376,7 +382,8 @@ func (a *Agent) reconcile(ctx context.Context) {
 	a.snapshots.Watch(ctx, func(ctx context.Context, snap *state.Snapshot) {
 		if time.Since(refreshed) >= kubelet.RefreshInterval {
 			a.kubelet.Refresh()
-			refreshed, snap = time.Now(), a.Snapshot()
+			refreshed = time.Now()
+			snap = a.Snapshot()
 		}
 		a.policy.SaveLocations()
 		a.placement.ConcludeMove()
@@ -420,6 +427,7 @@ func (a *Agent) Close() {
 	if err := a.records.Close(); err != nil {
 		a.log.Warn("cannot close the statement records", "component", "agent", "err", err)
 	}
+
 	a.host.Disk().Flush()
 	for _, c := range []io.Closer{a.resources, a.usage, a.handlers, a.journal} {
 		if err := c.Close(); err != nil {
@@ -462,6 +470,7 @@ func Group(ctx context.Context, services ...Service) error {
 			errs <- err
 		}()
 	}
+
 	var first error
 	for range services {
 		err := <-errs

@@ -64,13 +64,46 @@ func TestBadRequestsChangeNothingAndSayWhy(t *testing.T) {
 		{"resize nothing", setSize("orders", nil, nil), reject.ErrInvalid, []string{"specify a CPU limit, a memory limit or both"}},
 		{"resize to no CPU", setSize("orders", new(int64(0)), nil), reject.ErrInvalid, []string{"10m"}},
 		{"fault without duration", fault(chaos.Spec{Kind: "freeze", Instance: "orders"}), reject.ErrInvalid, []string{"duration"}},
-		{"fault with a negative duration", fault(chaos.Spec{Kind: "freeze", Instance: "orders", Duration: -time.Second}), reject.ErrInvalid, []string{"duration", "-1s"}},
-		{"fault of unknown kind", fault(chaos.Spec{Kind: "meteor", Instance: "orders", Duration: time.Second}), reject.ErrInvalid, []string{"meteor", "net-delay"}},
-		{"fault with an unknown parameter", fault(chaos.Spec{Kind: "freeze", Instance: "orders", Duration: time.Second, Params: map[string]string{"depth": "3"}}), reject.ErrInvalid, []string{"depth"}},
-		{"fault on an unknown instance", fault(chaos.Spec{Kind: "freeze", Instance: "nobody", Duration: time.Second}), reject.ErrInvalid, []string{`"nobody"`}},
-		{"fault on one of two instances of one name", fault(chaos.Spec{Kind: "freeze", Instance: "twin", Duration: time.Second}), reject.ErrInvalid, []string{"/a/twin"}},
-		{"network fault in an unknown namespace", fault(chaos.Spec{Kind: "net-delay", Instance: "orders", Duration: time.Second, Params: map[string]string{"delay": "10ms"}}), reject.ErrRefused, []string{"network"}},
-		{"fault with a uid that is a path", fault(chaos.Spec{UID: "../../etc", Kind: "freeze", Instance: "orders", Duration: time.Second}), reject.ErrInvalid, []string{"uid"}},
+		{
+			"fault with a negative duration", fault(chaos.Spec{Kind: "freeze", Instance: "orders", Duration: -time.Second}),
+			reject.ErrInvalid, []string{"duration", "-1s"},
+		},
+		{
+			"fault of unknown kind", fault(chaos.Spec{Kind: "meteor", Instance: "orders", Duration: time.Second}), reject.ErrInvalid,
+			[]string{"meteor", "net-delay"},
+		},
+		{
+			"fault with an unknown parameter", fault(chaos.Spec{
+				Kind:     "freeze",
+				Instance: "orders",
+				Duration: time.Second,
+				Params:   map[string]string{"depth": "3"},
+			}), reject.ErrInvalid, []string{"depth"},
+		},
+		{
+			"fault on an unknown instance", fault(chaos.Spec{Kind: "freeze", Instance: "nobody", Duration: time.Second}), reject.ErrInvalid,
+			[]string{`"nobody"`},
+		},
+		{
+			"fault on one of two instances of one name", fault(chaos.Spec{Kind: "freeze", Instance: "twin", Duration: time.Second}),
+			reject.ErrInvalid, []string{"/a/twin"},
+		},
+		{
+			"network fault in an unknown namespace", fault(chaos.Spec{
+				Kind:     "net-delay",
+				Instance: "orders",
+				Duration: time.Second,
+				Params:   map[string]string{"delay": "10ms"},
+			}), reject.ErrRefused, []string{"network"},
+		},
+		{
+			"fault with a uid that is a path", fault(chaos.Spec{
+				UID:      "../../etc",
+				Kind:     "freeze",
+				Instance: "orders",
+				Duration: time.Second,
+			}), reject.ErrInvalid, []string{"uid"},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			require.ErrorIs(t, c.err, c.kind)
@@ -80,6 +113,7 @@ func TestBadRequestsChangeNothingAndSayWhy(t *testing.T) {
 			require.NotContains(t, c.err.Error(), "\n")
 		})
 	}
+
 	require.Equal(t, before, f.Content(t), "something was written")
 	records, err := a.journal.Records()
 	require.NoError(t, err)
@@ -90,7 +124,8 @@ func TestAFaultThatCameTooLateIsRefused(t *testing.T) {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)
-	_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: "late", Kind: "freeze", Instance: "orders", Duration: time.Second}, injector.Options{NotAfter: time.Now().Add(-time.Minute)})
+	_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: "late", Kind: "freeze", Instance: "orders", Duration: time.Second},
+		injector.Options{NotAfter: time.Now().Add(-time.Minute)})
 	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "has passed")
 }
@@ -113,18 +148,21 @@ func TestADryRunShowsTheChangesAndMakesNone(t *testing.T) {
 	f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)
 	before := f.Content(t)
-	out, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(1000)), MemoryBytes: new(int64(2) << 30)}, resize.Options{DryRun: true})
+	out, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: new(int64(1000)), MemoryBytes: new(int64(2) << 30)},
+		resize.Options{DryRun: true})
 	require.NoError(t, err)
 	require.Len(t, out.Changes, 2)
 	require.Contains(t, strings.Join(out.Changes, "\n"), "50000 100000")
 	require.Equal(t, []string{"400Mi in use + 64Mi headroom = 464Mi, the current minimum memory limit"}, out.Reasons)
 	fits, err := a.Fit(t.Context(), "orders", resize.Fit{MemoryBytes: 512 << 20}, resize.FitOptions{DryRun: true})
 	require.NoError(t, err)
-	require.Equal(t, "memory usage is 476Mi including page cache; 400Mi in use + 64Mi headroom = 464Mi, the current minimum memory limit", fits.Step)
+	require.Equal(t, "memory usage is 476Mi including page cache; 400Mi in use + 64Mi headroom = 464Mi, the current minimum memory limit",
+		fits.Step)
 	out, err = a.Place(t.Context(), "orders", "", new(1), placement.Options{DryRun: true})
 	require.NoError(t, err)
 	require.Contains(t, strings.Join(out.Changes, "\n"), "cpuset.mems")
-	_, lines, err := a.StartFault(t.Context(), chaos.Spec{UID: "dry", Kind: "freeze", Instance: "orders", Duration: time.Second}, injector.Options{DryRun: true})
+	_, lines, err := a.StartFault(t.Context(), chaos.Spec{UID: "dry", Kind: "freeze", Instance: "orders", Duration: time.Second},
+		injector.Options{DryRun: true})
 	require.NoError(t, err)
 	require.Len(t, lines, 1)
 	require.Empty(t, a.Snapshot().Faults)
@@ -178,6 +216,7 @@ func TestADamagedJournalIsReportedAndDoesNotStopTheStart(t *testing.T) {
 			damaged = true
 		}
 	}
+
 	require.True(t, damaged, "no journal file to damage in %v", files)
 	a = f.agent(t)
 	require.NotEmpty(t, a.Snapshot().Journal)
@@ -201,7 +240,11 @@ func TestGroupEndsAllServicesWithTheFirstError(t *testing.T) {
 func TestConfigReportsEverythingThatIsWrong(t *testing.T) {
 	c := Default()
 	require.NoError(t, c.Validate())
-	c.NodeName, c.Socket, c.RuntimeSocket, c.Probe, c.Tick = "", "relative.sock", "unix:///run/x.sock", "magic", time.Millisecond
+	c.NodeName = ""
+	c.Socket = "relative.sock"
+	c.RuntimeSocket = "unix:///run/x.sock"
+	c.Probe = "magic"
+	c.Tick = time.Millisecond
 	err := c.Validate()
 	for _, s := range []string{"--node", "relative.sock", "--runtime-socket", "magic", "--tick"} {
 		require.ErrorContains(t, err, s)

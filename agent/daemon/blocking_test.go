@@ -89,6 +89,7 @@ func componentLocks(a *Agent) map[sync.Locker]string {
 			if field.Kind() != reflect.Struct {
 				continue
 			}
+
 			pointer := reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Interface()
 			switch pointer.(type) {
 			case *cri.Runtime: // it answers with its own lock, which it never holds for long

@@ -34,6 +34,7 @@ func Check(ctx context.Context, cfg Config) ([]state.Capability, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open cgroup file system: %w", err)
 	}
+
 	h := newHost(&cfg, fs, "", environment{clock: kernel.BootTime})
 	log := slog.New(slog.DiscardHandler)
 	a := &Agent{
@@ -91,6 +92,7 @@ func (a *Agent) probeOthers(ctx context.Context) []state.Capability {
 		}
 		out = append(out, c)
 	}
+
 	out = append(out, probeFaults(ctx,
 		iofault.ProbeIOFaults, iofault.ProbeStarts, iofault.ProbeReads, clockfault.ProbeClock,
 		network.ProbeNetLoss, network.ProbeNetDelay, network.ProbeNetPayload,
@@ -152,7 +154,8 @@ func (a *Agent) probeRecordStore() (string, error) {
 // probeAudit reports where audit records are stored.
 func (a *Agent) probeAudit() (string, error) {
 	if a.cfg.Records == "" {
-		return "", errors.New("statement records are not stored: start the agent with --records, or view them live with mooringctl records on the node")
+		return "", errors.New(
+			"statement records are not stored: start the agent with --records, or view them live with mooringctl records on the node")
 	}
 	return "statement records are written to " + a.cfg.Records, nil
 }

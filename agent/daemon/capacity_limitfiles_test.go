@@ -20,7 +20,8 @@ func manyInstances(t testing.TB) (*fixture, *Agent) {
 		f.AddInstance(t, fmt.Sprintf("/db/%d", i), fmt.Sprintf("db-%d", i))
 	}
 	a := f.agent(t)
-	a.cfg.Pool.Class, a.cfg.Pool.Overcommit = "dense", 100
+	a.cfg.Pool.Class = "dense"
+	a.cfg.Pool.Overcommit = 100
 	a.tick(t.Context())
 	return f, a
 }
@@ -89,6 +90,7 @@ func TestLimitFilesStayOpenWhileThresholdsAreSet(t *testing.T) {
 		a.tick(t.Context())
 		require.Equal(t, 2, open())
 	}
+
 	f.Result.Instances = f.Result.Instances[:1]
 	a.discovery.Invalidate()
 	a.tick(t.Context())

@@ -81,8 +81,13 @@ func TestConcurrentGrowthReservesCapacityOnce(t *testing.T) {
 	a.cfg.Pool.Class = "dedicated"
 	a.tick(t.Context())
 	claim := func(id string, aboveRed bool) error {
-		d := &agentpb.Reserve{Size: &agentpb.Size{CpuMillicores: new(int64(500)), MemoryBytes: new(int64(4) << 30)}, Period: durationpb.New(time.Minute), Grows: true}
-		_, err := NewServer(a, a.log).Execute(t.Context(), &agentpb.ApplyRequest{Instance: id, AboveRed: aboveRed, Desired: &agentpb.ApplyRequest_Reserve{Reserve: d}})
+		d := &agentpb.Reserve{
+			Size:   &agentpb.Size{CpuMillicores: new(int64(500)), MemoryBytes: new(int64(4) << 30)},
+			Period: durationpb.New(time.Minute),
+			Grows:  true,
+		}
+		_, err := NewServer(a, a.log).Execute(t.Context(),
+			&agentpb.ApplyRequest{Instance: id, AboveRed: aboveRed, Desired: &agentpb.ApplyRequest_Reserve{Reserve: d}})
 		return err
 	}
 	errs := make([]error, len(ids))
@@ -90,6 +95,7 @@ func TestConcurrentGrowthReservesCapacityOnce(t *testing.T) {
 	for i, id := range ids {
 		all.Go(func() { errs[i] = claim(id, false) })
 	}
+
 	all.Wait()
 	first := slices.Index(errs, nil)
 	require.GreaterOrEqual(t, first, 0, "%v", errs)
@@ -118,16 +124,19 @@ func (x *tenant) resize(a *Agent, to size) error {
 
 // turn has it ask for any size. One that is smaller it tries, and takes back or not.
 func (x *tenant) turn(a *Agent) error {
-	had, to := x.has, size{100 * (1 + rand.Int64N(15)), (512 + 128*rand.Int64N(16)) << 20}
+	had := x.has
+	to := size{100 * (1 + rand.Int64N(15)), (512 + 128*rand.Int64N(16)) << 20}
 	if to[0] > had[0] || to[1] > had[1] {
 		if err := x.resize(a, to); err != nil && !strings.Contains(err.Error(), "red line") {
 			return err
 		}
 		return nil
 	}
-	if _, err := a.Reserve(x.id, cgroup.Size{CPUMillicores: &had[0], MemoryBytes: &had[1]}, time.Minute, admission.ReserveOptions{}); err != nil {
+	if _, err := a.Reserve(x.id, cgroup.Size{CPUMillicores: &had[0], MemoryBytes: &had[1]}, time.Minute,
+		admission.ReserveOptions{}); err != nil {
 		return err
 	}
+
 	if err := x.resize(a, to); err != nil {
 		return err
 	}
@@ -136,6 +145,7 @@ func (x *tenant) turn(a *Agent) error {
 			return fmt.Errorf("what was kept for it is refused: %w", err)
 		}
 	}
+
 	_, err := a.Reserve(x.id, cgroup.Size{}, 0, admission.ReserveOptions{})
 	return err
 }
@@ -157,6 +167,7 @@ func TestConcurrentReservationsAddUp(t *testing.T) {
 		}
 		tenants = append(tenants, x)
 	}
+
 	a := f.agent(t)
 	a.cfg.Pool.Class = "dedicated"
 	a.tick(t.Context())
@@ -178,12 +189,14 @@ func TestConcurrentReservationsAddUp(t *testing.T) {
 			}
 		})
 	}
+
 	for asking.Load() > 0 {
 		a.tick(t.Context())
 		for _, p := range places() {
 			require.LessOrEqual(t, float64(p.Committed), p.Red*float64(p.Capacity)+1, "%+v", p)
 		}
 	}
+
 	all.Wait()
 	for _, p := range places() {
 		sum := 0.0

@@ -42,7 +42,14 @@ func TestARaiseAboveRedIsRefusedWithWhatFits(t *testing.T) {
 	a.tick(t.Context())
 	require.Len(t, a.Snapshot().Pool.Places, 6)
 	require.Equal(t, state.PoolPlace{
-		Node: state.AllNodes, Resource: state.PoolCPU, Committed: 1000, Capacity: 4000, Blue: 0.6, Yellow: 0.75, Red: 0.9, Level: state.PoolFree,
+		Node:      state.AllNodes,
+		Resource:  state.PoolCPU,
+		Committed: 1000,
+		Capacity:  4000,
+		Blue:      0.6,
+		Yellow:    0.75,
+		Red:       0.9,
+		Level:     state.PoolFree,
 	}, a.Snapshot().Pool.Places[0])
 	pb := rpc.SnapshotToPB(a.Snapshot()).GetPool()
 	require.Nil(t, pb.GetPlaces()[0].NumaNode)
@@ -54,7 +61,8 @@ func TestARaiseAboveRedIsRefusedWithWhatFits(t *testing.T) {
 	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "the maximum is 3.1 CPUs")
 	require.ErrorContains(t, err, "--above-red")
-	require.ErrorIs(t, setSize("orders", new(int64(3101)), nil, resize.Options{Force: true, Raw: true}), reject.ErrRefused, "nothing else allows it")
+	require.ErrorIs(t, setSize("orders", new(int64(3101)), nil, resize.Options{Force: true, Raw: true}), reject.ErrRefused,
+		"nothing else allows it")
 	require.NoError(t, setSize("orders", new(int64(3101)), nil, resize.Options{AboveRed: true}))
 	require.ErrorContains(t, setSize("orders", nil, new(int64(6)<<30), resize.Options{}), "the maximum is 5160Mi")
 	require.NoError(t, setSize("free", new(int64(4000)), nil, resize.Options{}), "who had no limit has less now")
@@ -64,8 +72,10 @@ func TestARaiseAboveRedIsRefusedWithWhatFits(t *testing.T) {
 	require.ErrorContains(t, setSize("orders", new(int64(600)), nil, resize.Options{}), "it cannot grow beyond its current 0.5 CPUs")
 	require.NoError(t, setSize("orders", new(int64(400)), nil, resize.Options{}), "less is always possible")
 	fakenode.Write(t, f.Root+"/cgroup/db/ledger/memory.max", fmt.Sprintln(int64(8)<<30))
-	require.ErrorContains(t, setSize("orders", nil, new(int64(1)<<30+int64(os.Getpagesize())), resize.Options{}), "it cannot grow beyond its current 1Gi")
-	require.NoError(t, setSize("orders", nil, new(int64(1)<<30+int64(os.Getpagesize())-1), resize.Options{}), "which is what the kernel makes of it")
+	require.ErrorContains(t, setSize("orders", nil, new(int64(1)<<30+int64(os.Getpagesize())), resize.Options{}),
+		"it cannot grow beyond its current 1Gi")
+	require.NoError(t, setSize("orders", nil, new(int64(1)<<30+int64(os.Getpagesize())-1), resize.Options{}),
+		"which is what the kernel makes of it")
 }
 
 // TestGrowthIsLimitedByTheNUMANode is on a machine of two nodes with two CPUs and 4 GiB each.
@@ -75,7 +85,8 @@ func TestGrowthIsLimitedByTheNUMANode(t *testing.T) {
 	k := &fakeCpuset{t: t, dir: f.Root + "/cgroup/db/orders"}
 	a := f.agent(t)
 	setSize := func(cpu, memory int64) error {
-		_, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: &cpu, MemoryBytes: &memory}, resize.Options{DryRun: true, AboveRed: true})
+		_, err := a.Resize(t.Context(), "orders", cgroup.Size{CPUMillicores: &cpu, MemoryBytes: &memory},
+			resize.Options{DryRun: true, AboveRed: true})
 		return err
 	}
 	require.NoError(t, setSize(3000, 6<<30), "it may use both")
@@ -115,6 +126,7 @@ func TestRejectedGrowthSuggestsAnotherNUMANode(t *testing.T) {
 		k.set("2-3", "1")
 		fakenode.Write(t, k.dir+"/memory.max", fmt.Sprintln(bytes))
 	}
+
 	a := f.agent(t)
 	a.cfg.Pool.Class = "standard"
 	a.tick(t.Context())
@@ -122,7 +134,8 @@ func TestRejectedGrowthSuggestsAnotherNUMANode(t *testing.T) {
 		_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: &memory}, resize.Options{DryRun: true})
 		return err
 	}
-	require.ErrorContains(t, setSize(2<<30), "would put NUMA node 1 above its red line threshold of 88%: the maximum is 1044Mi; NUMA node 0 has enough capacity; see")
+	require.ErrorContains(t, setSize(2<<30),
+		"would put NUMA node 1 above its red line threshold of 88%: the maximum is 1044Mi; NUMA node 0 has enough capacity; see")
 	require.NotContains(t, setSize(3<<30).Error(), "has enough capacity", "it would be above its blue line there")
 }
 
@@ -138,7 +151,10 @@ func TestPreviousSizeCanBeRestored(t *testing.T) {
 	a := f.agent(t)
 	setSize := func(cpu, memory int64, back bool) error {
 		_, err := NewServer(a, a.log).Apply(t.Context(), &agentpb.ApplyRequest{
-			Instance: "orders", AboveRed: true, GivesBack: back, Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{CpuMillicores: &cpu, MemoryBytes: &memory}},
+			Instance:  "orders",
+			AboveRed:  true,
+			GivesBack: back,
+			Desired:   &agentpb.ApplyRequest_Size{Size: &agentpb.Size{CpuMillicores: &cpu, MemoryBytes: &memory}},
 		})
 		return err
 	}
@@ -182,7 +198,11 @@ func TestNodePoolThresholdsOverrideFlagsAndPersist(t *testing.T) {
 	require.Empty(t, a.Snapshot().Pool.NodePool)
 
 	// What this agent cannot follow is said, and its own lines hold meanwhile.
-	for name, bad := range map[string]pool.Rules{"cosy": {Class: "cosy", CPU: lines.CPU, Memory: lines.Memory}, "no density class": {CPU: lines.CPU, Memory: lines.Memory}, "overcommit 101": {Class: "dense", Overcommit: 101, CPU: lines.CPU, Memory: lines.Memory}} {
+	for name, bad := range map[string]pool.Rules{
+		"cosy":             {Class: "cosy", CPU: lines.CPU, Memory: lines.Memory},
+		"no density class": {CPU: lines.CPU, Memory: lines.Memory},
+		"overcommit 101":   {Class: "dense", Overcommit: 101, CPU: lines.CPU, Memory: lines.Memory},
+	} {
 		require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d3", Lines: &bad}, false))
 		a.tick(t.Context())
 		require.Equal(t, "dense", a.Snapshot().Pool.Class)
@@ -197,7 +217,11 @@ func TestUndeclaredPodUsesNoCapacity(t *testing.T) {
 	f.AddInstance(t, "/kubepods/burstable/pod1/a", "orders").Declared = &state.Declared{Policy: "db/postgres"}
 	f.AddInstance(t, "/kubepods/burstable/pod2/a", "stranger")
 	committed := func(kubernetes bool, listen string) int64 {
-		f.configure = func(c *Config) { c.Pool.Class, c.Kubernetes, c.Listen = "dedicated", kubernetes, listen }
+		f.configure = func(c *Config) {
+			c.Pool.Class = "dedicated"
+			c.Kubernetes = kubernetes
+			c.Listen = listen
+		}
 		a := f.agent(t)
 		defer a.Close()
 		return a.Snapshot().Pool.Places[0].Committed

@@ -16,8 +16,10 @@ func (a *Agent) captureTick(snap *state.Snapshot) {
 	}
 	for i := range snap.Instances {
 		id := snap.Instances[i].ID
-		t.Resizing[id], t.CPUCapped[id] = a.intervals.Resizing(id), a.intervals.CPUCapped(id)
+		t.Resizing[id] = a.intervals.Resizing(id)
+		t.CPUCapped[id] = a.intervals.CPUCapped(id)
 	}
+
 	for uid, pod := range a.autoscale.PodMemory() {
 		t.Exhausted[uid] = rpc.TimeOf(pod.GetExhausted())
 	}

@@ -29,13 +29,19 @@ func TestEveryChangeClass(t *testing.T) {
 	volume := dbserver.NewVolume(t, "classes")
 	db := startIsolatedRedis(t, volume.Mount)
 	cfg := pinConfig(t)
-	cfg.Tick, cfg.Discover, cfg.Commands = time.Second, time.Second, filepath.Join(t.TempDir(), "commands.json")
+	cfg.Tick = time.Second
+	cfg.Discover = time.Second
+	cfg.Commands = filepath.Join(t.TempDir(), "commands.json")
 	marker := filepath.Join(t.TempDir(), "marker")
 	fakenode.Write(t, cfg.Commands,
 		fmt.Sprintf(`[{"name": "mark", "start": ["/usr/bin/touch", %q], "revert": ["/usr/bin/rm", "-f", %[1]q]}]`, marker))
-	quota, freezer, frozen := "cpu.max", "cgroup.events", "frozen 1"
+	quota := "cpu.max"
+	freezer := "cgroup.events"
+	frozen := "frozen 1"
 	if kerneltest.CgroupV1() {
-		quota, freezer, frozen = "cpu.cfs_quota_us", "freezer.state", "FROZEN"
+		quota = "cpu.cfs_quota_us"
+		freezer = "freezer.state"
+		frozen = "FROZEN"
 	}
 	fakenode.Write(t, kerneltest.CgroupFile(db.Cgroup, quota), "100000")
 	a, instance := runUntilDiscovered(t, cfg)

@@ -37,7 +37,8 @@ func compatJournal(t *testing.T, dir string) []journal.Record {
 
 func TestCompatRestartFiles(t *testing.T) {
 	contract.Fixture(t, "epoch", func(t *testing.T, dir string) {
-		require.NoError(t, rpc.OpenFence(statedisk.New(dir), func() time.Duration { return 0 }).Admit(t.Context(), 1<<53+1, rpc.ChangeRequest))
+		require.NoError(t,
+			rpc.OpenFence(statedisk.New(dir), func() time.Duration { return 0 }).Admit(t.Context(), 1<<53+1, rpc.ChangeRequest))
 	}, func(t *testing.T, dir string) {
 		require.Equal(t, uint64(1<<53+1), rpc.OpenFence(statedisk.New(dir), nil).Highest())
 	})
@@ -70,7 +71,11 @@ func TestCompatStateOfARealNode(t *testing.T) {
 
 func TestCompatEveryStateFileHasAFixture(t *testing.T) {
 	// Other packages own these formats and have their fixtures. The lock file holds nothing that outlives its agent.
-	owners := map[string]string{"profiles": "../resources/profile", "refused-logins.json": "../database/activeprobe", "keepers": "../node/keeper"}
+	owners := map[string]string{
+		"profiles":            "../resources/profile",
+		"refused-logins.json": "../database/activeprobe",
+		"keepers":             "../node/keeper",
+	}
 	for owner, names := range map[string][]string{
 		"storage/history":     {"history"},
 		"node/collect":        {"identities.json"},
@@ -88,6 +93,7 @@ func TestCompatEveryStateFileHasAFixture(t *testing.T) {
 			owners[name] = filepath.Join("..", owner)
 		}
 	}
+
 	var facts []string
 	for _, name := range append(compatStateNames(t), ownFiles...) {
 		if name == "capture" { // no released agent writes or reads it: see recording.Enabled
@@ -114,6 +120,7 @@ func compatStateNames(t *testing.T) (names []string) {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
 		}
+
 		source := contract.Read(t, ".", path)
 		file, err := parser.ParseFile(token.NewFileSet(), path, source, parser.SkipObjectResolution)
 		require.NoError(t, err)
@@ -124,10 +131,12 @@ func compatStateNames(t *testing.T) (names []string) {
 				}
 			}
 		}
+
 		for _, match := range joined.FindAllSubmatch(source, -1) {
 			names = append(names, filepath.Dir(path)+" "+string(match[1]))
 		}
 	}
+
 	for i, name := range names {
 		_, literal, _ := strings.Cut(name, " ")
 		names[i], err = strconv.Unquote(cmp.Or(constants[name], literal))

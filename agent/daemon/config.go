@@ -134,14 +134,17 @@ func (c Config) Validate() error {
 	if c.NodeName == "" {
 		errs = append(errs, errors.New("node name is empty: set --node"))
 	}
+
 	for _, p := range []struct{ flag, path string }{
 		{"--state-dir", c.StateDir}, {"--socket", c.Socket}, {"--tls-dir", c.TLSDir},
-		{"--proc-root", c.ProcRoot}, {"--sys-root", c.SysRoot}, {"--cgroup-root", c.CgroupRoot}, {"--kubelet-cgroup-root", c.KubeletCgroupRoot},
+		{"--proc-root", c.ProcRoot}, {"--sys-root", c.SysRoot}, {"--cgroup-root", c.CgroupRoot},
+		{"--kubelet-cgroup-root", c.KubeletCgroupRoot},
 	} {
 		if !filepath.IsAbs(p.path) {
 			errs = append(errs, fmt.Errorf("%s %q is not an absolute path", p.flag, p.path))
 		}
 	}
+
 	if _, _, err := net.SplitHostPort(c.Listen); c.Listen != "" && err != nil {
 		errs = append(errs, fmt.Errorf("--listen %q is not host:port or :port", c.Listen))
 	}
@@ -151,6 +154,7 @@ func (c Config) Validate() error {
 	if modes := []string{"auto", "fentry", "tracepoint", "off"}; !slices.Contains(modes, c.Probe) {
 		errs = append(errs, fmt.Errorf("--probe %q must be one of %v", c.Probe, modes))
 	}
+
 	if c.NodeSize < 0 || c.NodeSize > probe.MaxInstances {
 		errs = append(errs, fmt.Errorf("--node-size %d must be from 1 to %d instances, or 0 to derive it", c.NodeSize, probe.MaxInstances))
 	}
@@ -160,6 +164,7 @@ func (c Config) Validate() error {
 	if c.RuntimeSocket != "" && !filepath.IsAbs(c.RuntimeSocket) {
 		errs = append(errs, fmt.Errorf("--runtime-socket %q is not an absolute path", c.RuntimeSocket))
 	}
+
 	if c.ProbeLogins != "" && !filepath.IsAbs(c.ProbeLogins) {
 		errs = append(errs, fmt.Errorf("--probe-logins %q is not an absolute path", c.ProbeLogins))
 	}
@@ -169,6 +174,7 @@ func (c Config) Validate() error {
 	if err := injector.CheckNodeFaults(c.NodeFaults); err != nil {
 		errs = append(errs, fmt.Errorf("--node-faults: %w", err))
 	}
+
 	if c.Records != "" && c.Records != "stdout" && !filepath.IsAbs(c.Records) {
 		errs = append(errs, fmt.Errorf("--records %q must be stdout or an absolute path", c.Records))
 	}
@@ -178,6 +184,7 @@ func (c Config) Validate() error {
 	if _, err := policy.ParseAudit(c.Audit); err != nil {
 		errs = append(errs, fmt.Errorf("--audit: %w", err))
 	}
+
 	if _, err := c.Sessions.parse(); err != nil {
 		errs = append(errs, err)
 	}
@@ -187,6 +194,7 @@ func (c Config) Validate() error {
 	if err := c.Pool.Check(); err != nil {
 		errs = append(errs, fmt.Errorf("--pool-class, --pool-cpu or --pool-memory: %w", err))
 	}
+
 	if c.RecordsMiB != 0 && (c.RecordsMiB < 16 || c.RecordsMiB > 1<<14) {
 		errs = append(errs, fmt.Errorf("--records-mib %d must be from 16 to 16384, or 0 to keep no records", c.RecordsMiB))
 	}
@@ -196,6 +204,7 @@ func (c Config) Validate() error {
 	if c.HistoryMinFree < 0 || c.HistoryMinFree > 99 {
 		errs = append(errs, fmt.Errorf("--history-min-free %d must be a percentage from 0 to 99", c.HistoryMinFree))
 	}
+
 	if c.Tick < 100*time.Millisecond {
 		errs = append(errs, fmt.Errorf("--tick %v is shorter than 100ms", c.Tick))
 	}

@@ -153,9 +153,11 @@ type systemdPod struct {
 func startPod(t *testing.T, cri criapi.RuntimeServiceClient, handler, testName string) *systemdPod {
 	_, err := os.Stat("/sys/fs/cgroup/memory")
 	p := &systemdPod{uid: handler, slice: "kubepods-pod" + handler + ".slice", v1: err == nil}
-	memory, weight := "MemoryMax", []string{"CPUWeight", "t", "20"}
+	memory := "MemoryMax"
+	weight := []string{"CPUWeight", "t", "20"}
 	if p.v1 {
-		memory, weight = "MemoryLimit", []string{"CPUShares", "t", "512"}
+		memory = "MemoryLimit"
+		weight = []string{"CPUShares", "t", "512"}
 	}
 	mustRun(t, "busctl", slices.Concat([]string{
 		"call", "org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager",
@@ -190,7 +192,12 @@ func startPod(t *testing.T, cri criapi.RuntimeServiceClient, handler, testName s
 				{HostPath: t.TempDir(), ContainerPath: "/data"},
 			},
 			Linux: &criapi.LinuxContainerConfig{
-				Resources:       &criapi.LinuxContainerResources{MemoryLimitInBytes: podMemory, CpuQuota: 50_000, CpuPeriod: 100_000, CpuShares: 512},
+				Resources: &criapi.LinuxContainerResources{
+					MemoryLimitInBytes: podMemory,
+					CpuQuota:           50_000,
+					CpuPeriod:          100_000,
+					CpuShares:          512,
+				},
 				SecurityContext: &criapi.LinuxContainerSecurityContext{NamespaceOptions: namespaces},
 			},
 		},
@@ -216,7 +223,9 @@ func (p *systemdPod) List(context.Context, metav1.ListOptions) (*corev1.PodList,
 		},
 		Spec: corev1.PodSpec{NodeName: "n1"},
 		Status: corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: []corev1.ContainerStatus{{
-			Name: "db", ContainerID: "containerd://" + p.containerID, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}},
+			Name:        "db",
+			ContainerID: "containerd://" + p.containerID,
+			State:       corev1.ContainerState{Running: &corev1.ContainerStateRunning{}},
 		}}},
 	}}}, nil
 }

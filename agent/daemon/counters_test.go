@@ -24,16 +24,50 @@ func busy(at time.Time, seconds int) *state.Snapshot {
 	return &state.Snapshot{
 		Time: at, NodeName: "n1", Version: "v", Probe: state.Probe{Mode: "fentry", Lost: map[string]uint64{"ring": 3}},
 		Instances: []state.InstanceStatus{{
-			Instance:   state.Instance{ID: "shop/orders-0/pg", Name: "orders", Engine: state.PostgreSQL, MainPID: 7, Cgroup: state.Cgroup{ID: 9}},
-			Resources:  state.Resources{CPUMillicores: 1000, CPUUsage: time.Duration(seconds) * time.Second / 2, CPUThrottled: time.Duration(seconds) * time.Second, MemoryLimitBytes: 8, MemoryInUseBytes: 4, OOMKills: 1, NodeBytes: map[int]int64{0: 4}},
-			Placement:  &state.Placement{Node: 0},
-			Operations: []state.Operation{{Name: "select", Count: n, Sum: time.Duration(n) * time.Millisecond, Rows: n, Native: map[int]uint64{-80: n}}},
+			Instance: state.Instance{
+				ID:      "shop/orders-0/pg",
+				Name:    "orders",
+				Engine:  state.PostgreSQL,
+				MainPID: 7,
+				Cgroup:  state.Cgroup{ID: 9},
+			},
+			Resources: state.Resources{
+				CPUMillicores:    1000,
+				CPUUsage:         time.Duration(seconds) * time.Second / 2,
+				CPUThrottled:     time.Duration(seconds) * time.Second,
+				MemoryLimitBytes: 8,
+				MemoryInUseBytes: 4,
+				OOMKills:         1,
+				NodeBytes:        map[int]int64{0: 4},
+			},
+			Placement: &state.Placement{Node: 0},
+			Operations: []state.Operation{
+				{Name: "select", Count: n, Sum: time.Duration(n) * time.Millisecond, Rows: n, Native: map[int]uint64{-80: n}},
+			},
 			Statements: &state.Statements{
-				Traffic: state.Traffic{Blocked: time.Second, SeenBytes: 5, SocketBytes: 6}, InFlight: 1, OldestInFlight: 2, OpenTransactions: 3, OldestTransaction: 4, Connections: 5,
-				Errors:    []state.ErrorCount{{Code: "40001", Count: n / 10}},
-				Digests:   []state.Digest{{ID: "d", Operation: "select", Text: "SELECT \xff" + strings.Repeat("é", 300), Rows: n, Duration: state.Distribution{Count: n, Sum: time.Duration(n) * time.Millisecond, Native: map[int]uint64{-20: n}}, Batched: 2, Abandoned: 3, Time: split}},
-				Abandoned: 4, Time: split, TLSText: &state.TLSText{State: state.TLSTextSampled, Share: 0.25},
-				Running: []state.RunningStatement{{Digest: "d", Operation: "select", Text: "select ?", Age: time.Second, Blocked: true}},
+				Traffic:           state.Traffic{Blocked: time.Second, SeenBytes: 5, SocketBytes: 6},
+				InFlight:          1,
+				OldestInFlight:    2,
+				OpenTransactions:  3,
+				OldestTransaction: 4,
+				Connections:       5,
+				Errors:            []state.ErrorCount{{Code: "40001", Count: n / 10}},
+				Digests: []state.Digest{
+					{
+						ID:        "d",
+						Operation: "select",
+						Text:      "SELECT \xff" + strings.Repeat("é", 300),
+						Rows:      n,
+						Duration:  state.Distribution{Count: n, Sum: time.Duration(n) * time.Millisecond, Native: map[int]uint64{-20: n}},
+						Batched:   2,
+						Abandoned: 3,
+						Time:      split,
+					},
+				},
+				Abandoned: 4,
+				Time:      split,
+				TLSText:   &state.TLSText{State: state.TLSTextSampled, Share: 0.25},
+				Running:   []state.RunningStatement{{Digest: "d", Operation: "select", Text: "select ?", Age: time.Second, Blocked: true}},
 			},
 		}, {Instance: state.Instance{ID: "other"}}},
 	}
@@ -61,6 +95,7 @@ func TestExplainAndCountersOverTheServer(t *testing.T) {
 	for i := 1; i <= 60; i++ {
 		look(i)
 	}
+
 	page, err := s.Explain(ctx, &agentpb.ExplainRequest{Instance: "orders"})
 	require.NoError(t, err)
 	require.Equal(t, "cpu-throttled", page.Findings[0].Kind)
@@ -71,6 +106,7 @@ func TestExplainAndCountersOverTheServer(t *testing.T) {
 		_, err = s.Explain(ctx, &agentpb.ExplainRequest{Instance: "orders", Since: durationpb.New(d)})
 		require.Equal(t, codes.InvalidArgument, code(err))
 	}
+
 	_, err = s.Explain(ctx, &agentpb.ExplainRequest{Instance: "nobody"})
 	require.Equal(t, codes.InvalidArgument, code(err))
 	r, err := s.Counters(ctx, &agentpb.CountersRequest{Instance: "orders"})

@@ -22,9 +22,11 @@ import (
 func besideKubelet(t *testing.T) (f *fixture, a *Agent, cpus func(string)) {
 	t.Helper()
 	f = newFixture(t)
-	f.API, f.Pods = &fakenode.APIServer{}, &fakenode.Pods{}
+	f.API = &fakenode.APIServer{}
+	f.Pods = &fakenode.Pods{}
 	in := f.AddInstance(t, "/db/orders", "orders")
-	in.Source, in.PodUID = "kubernetes", "u1"
+	in.Source = "kubernetes"
+	in.PodUID = "u1"
 	f.AddInstance(t, "/db/ledger", "ledger")
 	return f, f.agent(t), func(s string) {
 		fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.CPUManagerState), s)
@@ -69,7 +71,8 @@ func TestAPodIsPinnedWithinWhatItsKubeletShares(t *testing.T) {
 	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "exclusively")
 	cpus(`{"policyName":"static","defaultCpuSet":"0-3","checksum":4}`)
-	fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.MemoryManagerState), `{"policyName":"Static","entries":{"u1":{"db":[{"numaAffinity":[0],"type":"memory","size":1}]}},"checksum":4}`)
+	fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.MemoryManagerState),
+		`{"policyName":"Static","entries":{"u1":{"db":[{"numaAffinity":[0],"type":"memory","size":1}]}},"checksum":4}`)
 	_, err = pin("orders", 0)
 	require.ErrorContains(t, err, "exclusively")
 	cpus(`{"policyName":"none","defaultCpuSet":"","checksum":1353318690}`)
@@ -93,8 +96,10 @@ func TestAKubeletWithADirectoryOfItsOwnIsSeen(t *testing.T) {
 		"/var/snap/microk8s/common/var/lib/kubelet": "kubernetes.io~projected/kube-api-access-4x7rq",
 	} {
 		t.Run(dir, func(t *testing.T) {
-			fakenode.Write(t, filepath.Join(f.Root, "proc/1/mountinfo"), "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 0:55 / "+dir+"/pods/u9/volumes/"+volume+" rw - tmpfs tmpfs rw\n")
-			fakenode.Write(t, filepath.Join(host, dir, "cpu_manager_state"), `{"policyName":"static","defaultCpuSet":"0-1,3","entries":{"u2":{"db":"2"}},"checksum":4}`)
+			fakenode.Write(t, filepath.Join(f.Root, "proc/1/mountinfo"),
+				"1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 0:55 / "+dir+"/pods/u9/volumes/"+volume+" rw - tmpfs tmpfs rw\n")
+			fakenode.Write(t, filepath.Join(host, dir, "cpu_manager_state"),
+				`{"policyName":"static","defaultCpuSet":"0-1,3","entries":{"u2":{"db":"2"}},"checksum":4}`)
 			defer func() { require.NoError(t, os.Remove(filepath.Join(host, dir, "cpu_manager_state"))) }()
 			out, err := a.Place(t.Context(), "orders", "", new(1), placement.Options{DryRun: true})
 			require.NoError(t, err)

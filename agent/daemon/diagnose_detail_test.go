@@ -27,6 +27,7 @@ func TestOnlyTheLocalSocketDiagnosesAServerOutsideAPod(t *testing.T) {
 		a.trends.Add(snap)
 		a.snapshots.Publish(snap)
 	}
+
 	diagnose := func(listener net.Addr) error {
 		ctx := peer.NewContext(t.Context(), &peer.Peer{LocalAddr: listener})
 		_, err := NewServer(a, nil).Diagnose(ctx, &agentpb.DiagnoseRequest{Instance: "shop/orders-0/pg"})

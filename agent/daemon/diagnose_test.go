@@ -28,7 +28,9 @@ func twoTenantsThrottledFor(t *testing.T, length time.Duration) *rpc.Server {
 	for second := 0; second <= 3600; second += 10 {
 		snap := busy(diagnosisStart.Add(time.Duration(second)*time.Second), second)
 		own := &snap.Instances[0]
-		own.Namespace, own.Pod, own.Declared = "shop", "orders-0", &state.Declared{Policy: "shop/orders"}
+		own.Namespace = "shop"
+		own.Pod = "orders-0"
+		own.Declared = &state.Declared{Policy: "shop/orders"}
 		own.Resources.CPUThrottled = min(own.Resources.CPUThrottled, length)
 		own.Isolation = &state.Isolation{Neighbors: []state.NoisyNeighbor{{
 			Resource: state.SharedCPU, Pod: "payroll/batch", Evidence: "payroll usage", Action: "payroll grade", Since: snap.Time,
@@ -120,7 +122,8 @@ func TestAdviceIsWordedForTheCaller(t *testing.T) {
 		require.NoError(t, err)
 		return reply.Explain
 	}
-	local, remote := from(&net.UnixAddr{Net: "unix"}), from(&net.TCPAddr{})
+	local := from(&net.UnixAddr{Net: "unix"})
+	remote := from(&net.TCPAddr{})
 	require.Contains(t, throttling(local).Next, "mooringctl top")
 	require.False(t, local.ForKubectl)
 	require.Contains(t, throttling(remote).Next, "kubectl mooring top")
@@ -146,7 +149,8 @@ func TestLiveCountersComeWithAnEarlierReading(t *testing.T) {
 
 	for second := range 25 {
 		snap := busy(diagnosisStart.Add(time.Duration(second)*time.Second), second)
-		snap.Instances[0].Namespace, snap.Instances[0].Pod = "shop", "orders-0"
+		snap.Instances[0].Namespace = "shop"
+		snap.Instances[0].Pod = "orders-0"
 		a.trends.Add(snap)
 		a.snapshots.Publish(snap)
 		if second < 10 { // the instance has no history yet

@@ -22,18 +22,25 @@ import (
 // A PostgreSQL server that reads its tables with a wrong byte notices, and has lost
 // nothing afterwards.
 func TestPostgresNoticesCorruptReads(t *testing.T) {
-	dir, group := dbserver.Dir(t), dbserver.Cgroup(t)
+	dir := dbserver.Dir(t)
+	group := dbserver.Cgroup(t)
 	db := dbserver.Postgres(t, dir, dbserver.Port(t), group)
 	in := state.Instance{
-		ID: "orders", Name: "orders", Engine: state.PostgreSQL, MainPID: slices.Min(dbserver.PIDs(t, group)), DataDir: filepath.Join(dir, "postgres"),
-		Cgroup: state.Cgroup{Version: 2, Path: "/" + filepath.Base(group), ID: dbserver.CgroupID(t, group)},
+		ID:      "orders",
+		Name:    "orders",
+		Engine:  state.PostgreSQL,
+		MainPID: slices.Min(dbserver.PIDs(t, group)),
+		DataDir: filepath.Join(dir, "postgres"),
+		Cgroup:  state.Cgroup{Version: 2, Path: "/" + filepath.Base(group), ID: dbserver.CgroupID(t, group)},
 	}
 	var st unix.Stat_t
 	require.NoError(t, unix.Stat(in.DataDir, &st))
 	in.DataDevice = state.Device{Major: unix.Major(st.Dev), Minor: unix.Minor(st.Dev)}
 
 	cfg := Default()
-	cfg.NodeName, cfg.Probe, cfg.StateDir = "n1", "off", t.TempDir()
+	cfg.NodeName = "n1"
+	cfg.Probe = "off"
+	cfg.StateDir = t.TempDir()
 	a, err := New(cfg, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	t.Cleanup(a.Close)

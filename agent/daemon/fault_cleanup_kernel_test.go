@@ -28,12 +28,18 @@ const cyclesEnv = "MOORING_TEST_CYCLES"
 
 // cycled are faults of which an instance can have one from each line at a time, but for a few pairs.
 var cycled = [][]string{
-	{"net-delay delay=1ms", "net-loss percent=1", "net-loss percent=1 direction=both", "net-duplicate percent=1", "net-reorder percent=1", "net-corrupt percent=1", "net-bandwidth rate=1Mi", "net-impair delay=1ms loss=1 rate=10Mi", "net-partition",
-		"net-partition direction=from peers=10.1.2.3", "dns-error", "dns-delay delay=1ms", "dns-error code=timeout", "statement-delay delay=1ms statement=begin"},
+	{"net-delay delay=1ms", "net-loss percent=1", "net-loss percent=1 direction=both", "net-duplicate percent=1", "net-reorder percent=1",
+		"net-corrupt percent=1", "net-bandwidth rate=1Mi", "net-impair delay=1ms loss=1 rate=10Mi", "net-partition",
+		"net-partition direction=from peers=10.1.2.3", "dns-error", "dns-delay delay=1ms", "dns-error code=timeout",
+		"statement-delay delay=1ms statement=begin"},
 	{"net-refuse ports=5432", "net-reset", "dns-wrong", "statement-error statement=commit"}, {"dns-wrong address=fd00::1"},
-	{"io-error", "disk-full", "disk-read-only accept=damage", "file-missing accept=damage", "file-denied accept=damage", "file-locked accept=damage", "descriptor-exhaustion accept=damage", "io-error path=folder", "disk-corruption accept=damage"},
+	{
+		"io-error", "disk-full", "disk-read-only accept=damage", "file-missing accept=damage", "file-denied accept=damage",
+		"file-locked accept=damage", "descriptor-exhaustion accept=damage", "io-error path=folder", "disk-corruption accept=damage",
+	},
 	{"file-locked path=base accept=damage", "file-missing path=base accept=damage"},
-	{"freeze", "scheduling-delay delay=10ms every=20ms"}, {"cpu-throttle cpu=0.5"}, {"memory-pressure percent=99"}, {"thread-limit spare=5"},
+	{"freeze", "scheduling-delay delay=10ms every=20ms"}, {"cpu-throttle cpu=0.5"}, {"memory-pressure percent=99"},
+	{"thread-limit spare=5"},
 }
 
 // tangible is an agent with an instance that has a real cgroup, a real pair of interfaces
@@ -41,7 +47,8 @@ var cycled = [][]string{
 func tangible(t *testing.T) (*Agent, *state.Instance) {
 	t.Helper()
 	in := inhabited(t)
-	in.Name, in.Declared = "orders", nil
+	in.Name = "orders"
+	in.Declared = nil
 	addPodNetwork(t, &in, in.MainPID)
 
 	in.DataDir = t.TempDir()
@@ -56,14 +63,18 @@ func tangible(t *testing.T) (*Agent, *state.Instance) {
 	in.DataDevice = state.Device{Major: unix.Major(st.Dev), Minor: unix.Minor(st.Dev)}
 
 	cfg := Default()
-	cfg.NodeName, cfg.Probe, cfg.StateDir = "n1", "off", t.TempDir()
+	cfg.NodeName = "n1"
+	cfg.Probe = "off"
+	cfg.StateDir = t.TempDir()
 	a, err := New(cfg, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	t.Cleanup(a.Close)
 	f := &fixture{}
 	f.Result.Instances = []state.Instance{in}
 	a.discoverFrom(f)
-	for _, name := range []string{"freeze", "io-error", "disk-corruption", "net-delay", "net-loss", "cpu-throttle", "resize", "memory-pressure", "thread-limit"} {
+	for _, name := range []string{
+		"freeze", "io-error", "disk-corruption", "net-delay", "net-loss", "cpu-throttle", "resize", "memory-pressure", "thread-limit",
+	} {
 		a.capabilities = append(a.capabilities, state.Capability{Name: name, OK: true})
 	}
 	a.tick(t.Context())
@@ -90,13 +101,15 @@ func TestRandomFaultsLeaveNothingBehind(t *testing.T) {
 		cycles, err = strconv.Atoi(n)
 		require.NoError(t, err)
 	}
+
 	a, in := tangible(t)
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("%d cycles from seed %d", cycles, seed)
 	r := rand.New(rand.NewPCG(seed, 0))
 	before := traces(t, in)
 	var settled uint64 // heap in use after a tenth of the cycles
-	begun, refused := 0, 0
+	begun := 0
+	refused := 0
 	for i := range cycles {
 		var chosen, live []string
 		for _, family := range cycled {
@@ -104,6 +117,7 @@ func TestRandomFaultsLeaveNothingBehind(t *testing.T) {
 				chosen = append(chosen, family[r.IntN(len(family))])
 			}
 		}
+
 		r.Shuffle(len(chosen), func(i, j int) { chosen[i], chosen[j] = chosen[j], chosen[i] })
 		for j, text := range chosen {
 			uid := fmt.Sprintf("%d-%d", i, j)
@@ -115,6 +129,7 @@ func TestRandomFaultsLeaveNothingBehind(t *testing.T) {
 			require.NoError(t, err, "cycle %d: %v", i, chosen)
 			live = append(live, uid)
 		}
+
 		begun += len(live)
 		for _, j := range r.Perm(len(live)) {
 			f, err := a.StopFault(live[j])
@@ -123,11 +138,13 @@ func TestRandomFaultsLeaveNothingBehind(t *testing.T) {
 			require.True(t, f.Verified, "%s: %s", f.Kind, f.Err)
 			require.Empty(t, f.Residue, f.Kind)
 		}
+
 		require.Equal(t, before, traces(t, in), "cycle %d: %v", i, chosen)
 		if i == cycles/10 {
 			settled = heap()
 		}
 	}
+
 	grown := int64(heap()) - int64(settled)
 	t.Logf("%d faults, and %d that could not be beside others; the heap grew by %d KiB", begun, refused, grown>>10)
 	require.Greater(t, begun, 5*refused)

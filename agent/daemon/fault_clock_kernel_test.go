@@ -33,17 +33,25 @@ func TestPostgresHasAWrongClockUntilTheFaultOrTheServerEnds(t *testing.T) {
 			_ = a.handlers.Of(change.Clock).(injector.Renewer).Renew(time.Minute) // a lost lease fails the test below
 		}
 	}()
-	spec := chaos.Spec{UID: "1", Kind: "clock-skew", Instance: "orders", Duration: time.Minute, Params: map[string]string{"accept": "damage", "offset": "10m"}}
+	spec := chaos.Spec{
+		UID:      "1",
+		Kind:     "clock-skew",
+		Instance: "orders",
+		Duration: time.Minute,
+		Params:   map[string]string{"accept": "damage", "offset": "10m"},
+	}
 	serverIs := func(pid int) {
 		started, err := proc.Started("/proc", pid)
 		require.NoError(t, err)
-		in.MainPID, in.MainStarted = pid, started
+		in.MainPID = pid
+		in.MainStarted = started
 		a.tick(t.Context())
 	}
 	ahead := func() bool {
 		c := dbserver.DialPostgres(t, "tcp4", db.Address())
 		defer c.Close()
-		return slices.Contains(c.Query(fmt.Sprintf("SELECT WHERE now() > to_timestamp(%d)", time.Now().Add(5*time.Minute).Unix())).Types, 'D')
+		return slices.Contains(c.Query(fmt.Sprintf("SELECT WHERE now() > to_timestamp(%d)",
+			time.Now().Add(5*time.Minute).Unix())).Types, 'D')
 	}
 
 	serverIs(os.Getpid())
@@ -68,6 +76,7 @@ func TestPostgresHasAWrongClockUntilTheFaultOrTheServerEnds(t *testing.T) {
 	_, _, err = a.StartFault(t.Context(), spec, injector.Options{})
 	require.NoError(t, err)
 	require.NoError(t, syscall.Kill(in.MainPID, syscall.SIGINT))
-	require.Eventually(t, func() bool { return len(a.faults.Unfinished()) == 0 }, 45*time.Second, 100*time.Millisecond, "it would have no effect on the next server")
+	require.Eventually(t, func() bool { return len(a.faults.Unfinished()) == 0 }, 45*time.Second, 100*time.Millisecond,
+		"it would have no effect on the next server")
 	require.True(t, a.faultNamed(t, "2").Verified)
 }

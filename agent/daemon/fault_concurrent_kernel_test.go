@@ -19,12 +19,16 @@ func TestSeveralNetworkFaultsEndOneByOne(t *testing.T) {
 	a, in := tangible(t)
 	before := traces(t, in)
 	together := map[string]string{
-		"replica": "net-delay delay=100ms peers=10.0.0.7", "statement": "statement-error statement=commit", "all": "net-loss percent=1 direction=both", "names": "dns-error",
+		"replica":   "net-delay delay=100ms peers=10.0.0.7",
+		"statement": "statement-error statement=commit",
+		"all":       "net-loss percent=1 direction=both",
+		"names":     "dns-error",
 	}
 	for _, uid := range []string{"replica", "statement", "all", "names"} {
 		require.NoError(t, a.breakAs(t, uid, together[uid]))
 	}
-	require.ErrorContains(t, a.breakAs(t, "again", "net-bandwidth rate=1Mi"), `already has fault "replica" (net-delay) for the same packets`)
+	require.ErrorContains(t, a.breakAs(t, "again", "net-bandwidth rate=1Mi"),
+		`already has fault "replica" (net-delay) for the same packets`)
 	require.ErrorContains(t, a.breakAs(t, "fifth", "net-reset"), "maximum of 4 concurrent faults like net-reset")
 
 	for _, uid := range []string{"statement", "replica", "names", "all"} {
@@ -94,6 +98,7 @@ func TestCPUBurnUnderAThrottle(t *testing.T) {
 			text := map[string]string{"throttle": "cpu-throttle cpu=0.5", "burn": "cpu-burn"}[kind]
 			require.NoError(t, a.breakAs(t, order[0]+kind, text))
 		}
+
 		require.Eventually(t, func() bool {
 			return a.faultNamed(t, order[0]+"throttle").Hits > 0 && a.faultNamed(t, order[0]+"burn").Hits > 0
 		}, time.Minute, 10*time.Millisecond)

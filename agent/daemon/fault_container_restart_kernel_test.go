@@ -42,7 +42,8 @@ func TestTheNextContainerHasAFaultOnlyWhenItIsBegunAgain(t *testing.T) {
 	file := filepath.Join(in.DataDir, "folder/table")
 	require.NoError(t, os.WriteFile(file, []byte("rows"), 0o600))
 	begin := func(uid, kind string, params map[string]string) {
-		_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: uid, Kind: kind, Instance: "orders", Duration: time.Minute, Params: params}, injector.Options{})
+		_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: uid, Kind: kind, Instance: "orders", Duration: time.Minute, Params: params},
+			injector.Options{})
 		require.NoError(t, err)
 	}
 	begin("cpu", "cpu-throttle", map[string]string{"cpu": "0.5"})
@@ -64,7 +65,9 @@ func TestTheNextContainerHasAFaultOnlyWhenItIsBegunAgain(t *testing.T) {
 	}
 	require.Equal(t, state.FaultActive, a.faultNamed(t, "net").Phase, "the pod has its interface as before")
 
-	in.Cgroup, in.MainPID, in.PIDs = next.Cgroup, next.MainPID, next.PIDs
+	in.Cgroup = next.Cgroup
+	in.MainPID = next.MainPID
+	in.PIDs = next.PIDs
 	a.tick(t.Context())
 	begin("again", "io-error", nil)
 	a.requireReadFails(t, file)

@@ -20,7 +20,8 @@ import (
 func TestADelayedVolumeGetsItsTableBack(t *testing.T) {
 	a, in := tangible(t)
 	v := dbserver.NewVolume(t, "data")
-	in.DataDir, in.DataDevice = v.Mount, state.Device{Major: v.Major, Minor: v.Minor}
+	in.DataDir = v.Mount
+	in.DataDevice = state.Device{Major: v.Major, Minor: v.Minor}
 	a.capabilities = append(a.capabilities, state.Capability{Name: "disk-delay", OK: true})
 	a.tick(t.Context())
 	before := v.Table(t)

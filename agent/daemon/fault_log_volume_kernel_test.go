@@ -39,7 +39,13 @@ func TestALogOnAVolumeOfItsOwnIsFull(t *testing.T) {
 		return cmd.Run()
 	}
 	require.NoError(t, write(log))
-	_, _, err := a.StartFault(t.Context(), chaos.Spec{UID: "full", Kind: "disk-full", Instance: "orders", Duration: time.Minute, Params: map[string]string{"path": "pg_wal"}}, injector.Options{})
+	_, _, err := a.StartFault(t.Context(), chaos.Spec{
+		UID:      "full",
+		Kind:     "disk-full",
+		Instance: "orders",
+		Duration: time.Minute,
+		Params:   map[string]string{"path": "pg_wal"},
+	}, injector.Options{})
 	require.NoError(t, err)
 	require.Error(t, write(log))
 	require.NoError(t, write(in.DataDir), "the data has room")
@@ -50,11 +56,17 @@ func TestALogOnAVolumeOfItsOwnIsFull(t *testing.T) {
 }
 
 func TestFaultsOfTheVolumeOfALog(t *testing.T) {
-	data, log := dbserver.NewVolume(t, "data"), dbserver.NewVolume(t, "log")
+	data := dbserver.NewVolume(t, "data")
+	log := dbserver.NewVolume(t, "log")
 	require.NoError(t, os.WriteFile("/sys/fs/cgroup/cgroup.subtree_control", []byte("+io"), 0))
 	a, in := tangible(t)
-	in.DataDir, in.DataDevice = data.Mount, state.Device{Major: data.Major, Minor: data.Minor}
-	in.Declared = &state.Declared{Directories: [state.MaxDirectories]state.NamedPath{{Name: "log", Path: log.Mount}, {Name: "gone", Path: "/nowhere"}, {Name: "part", Path: log.Mount + "/lost+found"}}}
+	in.DataDir = data.Mount
+	in.DataDevice = state.Device{Major: data.Major, Minor: data.Minor}
+	in.Declared = &state.Declared{
+		Directories: [state.MaxDirectories]state.NamedPath{
+			{Name: "log", Path: log.Mount}, {Name: "gone", Path: "/nowhere"}, {Name: "part", Path: log.Mount + "/lost+found"},
+		},
+	}
 	for _, name := range []string{"disk-delay", "disk-throttle", "load"} {
 		a.capabilities = append(a.capabilities, state.Capability{Name: name, OK: true})
 	}
@@ -66,9 +78,11 @@ func TestFaultsOfTheVolumeOfALog(t *testing.T) {
 		require.NoError(t, err)
 		var st unix.Statfs_t
 		require.NoError(t, unix.Statfs(v.Mount, &st))
-		return fmt.Sprintf("%s, limited %t, full %t", v.Table(t), strings.Contains(string(limits), fmt.Sprintf("%d:%d ", v.Major, v.Minor)), st.Bavail < 16)
+		return fmt.Sprintf("%s, limited %t, full %t", v.Table(t), strings.Contains(string(limits), fmt.Sprintf("%d:%d ", v.Major, v.Minor)),
+			st.Bavail < 16)
 	}
-	dataWas, logWas := shown(data), shown(log)
+	dataWas := shown(data)
+	logWas := shown(log)
 	faults := []string{"disk-delay delay=20ms", "disk-throttle", "disk-fill"}
 	for i, text := range faults {
 		uid := strconv.Itoa(i)
@@ -90,26 +104,33 @@ func TestFaultsOfTheVolumeOfALog(t *testing.T) {
 	a.discovery.Invalidate()
 	a.tick(t.Context())
 	for _, text := range faults {
-		require.ErrorContains(t, a.breakAs(t, "shared", text+" directory=log"), `also contains possible data of instance "bank/other-0/db" in`)
+		require.ErrorContains(t, a.breakAs(t, "shared", text+" directory=log"),
+			`also contains possible data of instance "bank/other-0/db" in`)
 	}
 }
 
 func TestVolumesOfALogThatAreRefused(t *testing.T) {
-	data, log := dbserver.NewVolume(t, "data"), dbserver.NewVolume(t, "log")
+	data := dbserver.NewVolume(t, "data")
+	log := dbserver.NewVolume(t, "log")
 	require.NoError(t, os.WriteFile("/sys/fs/cgroup/cgroup.subtree_control", []byte("+io"), 0))
 	link := filepath.Join(data.Mount, "pg_wal")
 	require.NoError(t, os.Symlink(log.Mount, link))
 	a, in := tangible(t)
 	in.PodUID = "u1" // outside a pod a link is refused before, for not being where the volume is mounted
-	in.DataDir, in.DataDevice = data.Mount, state.Device{Major: data.Major, Minor: data.Minor}
-	in.Declared = &state.Declared{Directories: [state.MaxDirectories]state.NamedPath{{Name: "log", Path: log.Mount}, {Name: "link", Path: link}}}
+	in.DataDir = data.Mount
+	in.DataDevice = state.Device{Major: data.Major, Minor: data.Minor}
+	in.Declared = &state.Declared{
+		Directories: [state.MaxDirectories]state.NamedPath{{Name: "log", Path: log.Mount}, {Name: "link", Path: link}},
+	}
 	a.capabilities = append(a.capabilities, state.Capability{Name: "disk-throttle", OK: true}, state.Capability{Name: "load", OK: true})
 	a.tick(t.Context())
 	require.ErrorContains(t, a.breakAs(t, "link", "disk-fill directory=link"), "contains a symbolic link")
 
 	// Both volumes are made to look like partitions of one disk.
 	a.Close()
-	cfg, source, capabilities := a.cfg, a.sources.instances, a.capabilities
+	cfg := a.cfg
+	source := a.sources.instances
+	capabilities := a.capabilities
 	cfg.SysRoot = t.TempDir()
 	a, err := New(cfg, a.log)
 	require.NoError(t, err)

@@ -42,7 +42,10 @@ func addPodNetwork(t *testing.T, in *state.Instance, pid int) {
 		}
 	})
 	id := namespaceOf(t, pid)
-	in.HostNetwork, in.NetNS, in.MainPID, in.MainStarted = false, id.Inode, pid, id.Started
+	in.HostNetwork = false
+	in.NetNS = id.Inode
+	in.MainPID = pid
+	in.MainStarted = id.Started
 }
 
 func deletePodNetwork(t *testing.T) {

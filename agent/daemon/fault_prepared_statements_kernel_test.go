@@ -35,7 +35,8 @@ type served struct {
 
 func serve(t *testing.T, number int, engine state.Engine, start func(context.Context, dbserver.Options) (*dbserver.Server, error)) *served {
 	t.Helper()
-	name, pod := fmt.Sprintf("served%d", number), fmt.Sprintf("servedpod%d", number)
+	name := fmt.Sprintf("served%d", number)
+	pod := fmt.Sprintf("servedpod%d", number)
 	tool(t, "ip netns add "+pod)
 	t.Cleanup(func() { tool(t, "ip netns del "+pod) })
 	tool(t, fmt.Sprintf("ip link add %s type veth peer name eth0 netns %s", name, pod))
@@ -45,7 +46,11 @@ func serve(t *testing.T, number int, engine state.Engine, start func(context.Con
 	tool(t, fmt.Sprintf("ip link set %s up", name))
 	tool(t, fmt.Sprintf("ip -n %s link set eth0 up", pod))
 	o := dbserver.Options{
-		Dir: "/srv/test/" + pod, Port: 7000, Cgroup: dbserver.Cgroup(t), Netns: "/var/run/netns/" + pod, Address: fmt.Sprintf("10.76.%d.2", number),
+		Dir:     "/srv/test/" + pod,
+		Port:    7000,
+		Cgroup:  dbserver.Cgroup(t),
+		Netns:   "/var/run/netns/" + pod,
+		Address: fmt.Sprintf("10.76.%d.2", number),
 	}
 	t.Cleanup(func() { require.NoError(t, os.RemoveAll(o.Dir)) })
 	server, err := start(t.Context(), o)
@@ -66,7 +71,10 @@ func serve(t *testing.T, number int, engine state.Engine, start func(context.Con
 // they prepared before the fault.
 func TestEarlierPreparedStatementsAreDelayed(t *testing.T) {
 	// Nothing renews the lease during a statement, so it must outlast a slow machine.
-	const delay, lease = time.Second, 10 * time.Minute
+	const (
+		delay = time.Second
+		lease = 10 * time.Minute
+	)
 	for number, c := range []struct {
 		engine  state.Engine
 		start   func(context.Context, dbserver.Options) (*dbserver.Server, error)
@@ -132,7 +140,8 @@ func preparedPostgres(t *testing.T, address string) (chosen, other func() error)
 		}
 		return nil
 	}
-	require.NoError(t, ask(dbserver.Message('P', "\x00CREATE TABLE t (a int)\x00\x00\x00")+dbserver.Message('B', "\x00\x00\x00\x00\x00\x00\x00\x00")+dbserver.Message('E', "\x00\x00\x00\x00\x00")))
+	require.NoError(t, ask(dbserver.Message('P', "\x00CREATE TABLE t (a int)\x00\x00\x00")+
+		dbserver.Message('B', "\x00\x00\x00\x00\x00\x00\x00\x00")+dbserver.Message('E', "\x00\x00\x00\x00\x00")))
 	prepare := func(name, text string) func() error {
 		require.NoError(t, ask(dbserver.Message('P', name+"\x00"+text+"\x00\x00\x00")))
 		return func() error {
@@ -151,6 +160,7 @@ func preparedMySQL(t *testing.T, address string) (chosen, other func() error) {
 		_, err := db.Exec(text)
 		require.NoError(t, err)
 	}
+
 	prepare := func(text string) func() error {
 		stmt, err := db.Prepare(text)
 		require.NoError(t, err)

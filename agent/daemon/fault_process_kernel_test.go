@@ -26,7 +26,13 @@ func TestOneProcessOfPostgresHangs(t *testing.T) {
 	in.Cgroup = state.Cgroup{Version: 2, Path: "/" + filepath.Base(db.Cgroup), ID: dbserver.CgroupID(t, db.Cgroup)}
 	a.capabilities = append(a.capabilities, state.Capability{Name: "process-kill", OK: true})
 	a.tick(t.Context())
-	spec := chaos.Spec{UID: "1", Kind: "process-hang", Instance: "orders", Duration: time.Minute, Params: map[string]string{"process": "archiver"}}
+	spec := chaos.Spec{
+		UID:      "1",
+		Kind:     "process-hang",
+		Instance: "orders",
+		Duration: time.Minute,
+		Params:   map[string]string{"process": "archiver"},
+	}
 	_, _, err := a.StartFault(t.Context(), spec, injector.Options{})
 	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, `"postgres: logical replication launcher"`)
@@ -35,7 +41,8 @@ func TestOneProcessOfPostgresHangs(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, changes[0], `("postgres")`, "its first process alone is called that")
 
-	client, asks := dbserver.DialPostgres(t, "tcp4", db.Address()), dbserver.DialPostgres(t, "tcp4", db.Address())
+	client := dbserver.DialPostgres(t, "tcp4", db.Address())
+	asks := dbserver.DialPostgres(t, "tcp4", db.Address())
 	waits := func() bool {
 		r := asks.Query("SELECT 1 FROM pg_stat_activity WHERE query = 'CHECKPOINT' AND wait_event = 'CheckpointStart'")
 		return slices.Contains(r.Types, 'D')

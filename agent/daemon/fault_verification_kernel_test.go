@@ -38,7 +38,13 @@ func wiredTo(t *testing.T, pid int) *Agent {
 }
 
 func delaySpec(uid string) chaos.Spec {
-	return chaos.Spec{UID: uid, Kind: "net-delay", Instance: "orders", Duration: 5 * time.Minute, Params: map[string]string{"delay": "10ms"}}
+	return chaos.Spec{
+		UID:      uid,
+		Kind:     "net-delay",
+		Instance: "orders",
+		Duration: 5 * time.Minute,
+		Params:   map[string]string{"delay": "10ms"},
+	}
 }
 
 func delay(t *testing.T, a *Agent, uid string, o injector.Options) {
@@ -99,7 +105,10 @@ func TestEvidenceOfANetworkFaultsEnd(t *testing.T) {
 		fx := newFixture(t)
 		first := a.Snapshot().Instances[0].Instance
 		in := fx.AddInstance(t, "/db/orders", "orders")
-		in.HostNetwork, in.NetNS, in.MainPID, in.MainStarted = false, first.NetNS, first.MainPID, first.MainStarted
+		in.HostNetwork = false
+		in.NetNS = first.NetNS
+		in.MainPID = first.MainPID
+		in.MainStarted = first.MainStarted
 		fx.showProcess(t, in.MainPID)
 		b := fx.agent(t)
 		delay(t, b, "f2", injector.Options{})

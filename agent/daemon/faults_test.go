@@ -51,6 +51,7 @@ func throttled(t *testing.T, f *fixture) (a *Agent, cpu string) {
 	for _, file := range []string{"cgroup.procs", "mooring.keeper/cgroup.procs"} {
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup", file), "")
 	}
+
 	a = f.agent(t)
 	cpu = filepath.Join(f.Root, "cgroup/db/orders/cpu.max")
 	got, lines, err := a.StartFault(t.Context(), throttle("f1"), injector.Options{})
@@ -72,8 +73,10 @@ func TestFaultOwnsItsLimitUntilItEnds(t *testing.T) {
 	for _, dry := range []bool{true, false} {
 		_, err := a.Resize(t.Context(), "orders", size, resize.Options{DryRun: dry})
 		require.ErrorIs(t, err, reject.ErrRefused)
-		require.EqualError(t, err, `resize "/db/orders": cpu.max of "/db/orders" is controlled by fault "f1" (cpu-throttle), which will restore the previous value: wait for it to end, or stop it with `+"`mooringctl fault stop f1`")
+		require.EqualError(t, err,
+			`resize "/db/orders": cpu.max of "/db/orders" is controlled by fault "f1" (cpu-throttle), which will restore the previous value: wait for it to end, or stop it with `+"`mooringctl fault stop f1`")
 	}
+
 	_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, resize.Options{})
 	require.NoError(t, err, "memory is another file")
 	got, err := a.StopFault("f1")
@@ -102,6 +105,7 @@ func TestPipeInTheDataDirectoryDoesNotBlock(t *testing.T) {
 		require.NoError(t, err)
 		defer writer.Close()
 	}
+
 	a := f.agent(t)
 	a.capabilities = append(a.capabilities, state.Capability{Name: "disk-corruption", OK: true})
 	a.tick(t.Context())
@@ -128,7 +132,8 @@ func TestPipeInTheDataDirectoryDoesNotBlock(t *testing.T) {
 }
 
 func TestACorruptedFaultHistoryDoesNotStopTheAgent(t *testing.T) {
-	f, log := newFixture(t), &fakenode.Log{}
+	f := newFixture(t)
+	log := &fakenode.Log{}
 	fakenode.Write(t, filepath.Join(f.Root, "state/faults.json"), "{")
 	f.log = log
 	f.agent(t)

@@ -33,8 +33,11 @@ func pinner(t *testing.T, cfg Config, instances ...state.Instance) *Agent {
 func pinConfig(t *testing.T) Config {
 	t.Helper()
 	cfg := Default()
-	cfg.NodeName, cfg.Probe, cfg.StateDir = "n1", "off", t.TempDir()
-	cfg.Tick, cfg.Discover = 100*time.Millisecond, 100*time.Millisecond
+	cfg.NodeName = "n1"
+	cfg.Probe = "off"
+	cfg.StateDir = t.TempDir()
+	cfg.Tick = 100 * time.Millisecond
+	cfg.Discover = 100 * time.Millisecond
 	return cfg
 }
 

@@ -40,12 +40,18 @@ func TestMain(m *testing.M) { fakenode.Main(m) }
 func (f *fixture) agent(t testing.TB) *Agent {
 	t.Helper()
 	cfg := Default()
-	cfg.NodeName, cfg.Probe, cfg.RuntimeSocket, cfg.Kubernetes = "n1", "off", fakenode.RuntimeSocket, f.API != nil
+	cfg.NodeName = "n1"
+	cfg.Probe = "off"
+	cfg.RuntimeSocket = fakenode.RuntimeSocket
+	cfg.Kubernetes = f.API != nil
 	cfg.StateDir = filepath.Join(f.Root, "state")
-	cfg.ProcRoot, cfg.SysRoot, cfg.CgroupRoot = filepath.Join(f.Root, "proc"), filepath.Join(f.Root, "sys"), filepath.Join(f.Root, "cgroup")
+	cfg.ProcRoot = filepath.Join(f.Root, "proc")
+	cfg.SysRoot = filepath.Join(f.Root, "sys")
+	cfg.CgroupRoot = filepath.Join(f.Root, "cgroup")
 	if f.configure != nil {
 		f.configure(&cfg)
 	}
+
 	a, err := newWith(cfg, slog.New(slog.NewTextHandler(cmp.Or(f.log, io.Discard), nil)), f.environment())
 	require.NoError(t, err)
 	t.Cleanup(a.Close)
@@ -59,6 +65,7 @@ func (f *fixture) environment() environment {
 	if env.clock == nil {
 		env.clock = kernel.BootTime
 	}
+
 	env.sources = func(*Config, *statedisk.Disk, func(int) bool) (sources, error) {
 		s := sources{instances: f}
 		if f.Pods != nil {
@@ -91,7 +98,8 @@ func (a *Agent) policyPath() string { return filepath.Join(a.cfg.StateDir, "poli
 func (f *fixture) pinned(t *testing.T, a *Agent, in *state.Instance) (cpus, mems string) {
 	t.Helper()
 	dir := filepath.Join(f.Root, "cgroup", in.Cgroup.Path)
-	cpus, mems = filepath.Join(dir, "cpuset.cpus"), filepath.Join(dir, "cpuset.mems")
+	cpus = filepath.Join(dir, "cpuset.cpus")
+	mems = filepath.Join(dir, "cpuset.mems")
 	type object = map[string]any
 	record, err := json.Marshal([]object{{"instance": in.ID, "cgroup": in.Cgroup, "bootId": a.host.BootID(), "files": []object{
 		{"path": cpus, "cgroupId": in.Cgroup.ID, "old": "0-3", "new": "2-3"},
@@ -126,7 +134,12 @@ type version1 struct {
 // has sets what a cgroup has, as the kernel or somebody else does.
 func (v *version1) has(dir, cpus, mems string) {
 	v.t.Helper()
-	for file, list := range map[string]string{"cpuset.cpus": cpus, "cpuset.effective_cpus": cpus, "cpuset.mems": mems, "cpuset.effective_mems": mems} {
+	for file, list := range map[string]string{
+		"cpuset.cpus":           cpus,
+		"cpuset.effective_cpus": cpus,
+		"cpuset.mems":           mems,
+		"cpuset.effective_mems": mems,
+	} {
 		fakenode.Write(v.t, filepath.Join(v.Root, "cgroup/cpuset", dir, file), list+"\n")
 	}
 }
@@ -145,6 +158,7 @@ func (a *Agent) rereadTopology() {
 func (f *fixture) inCluster(t *testing.T, a *Agent, api fakenode.APIServer) *Agent {
 	t.Helper()
 	a.Close()
-	f.API, f.Pods = &api, &fakenode.Pods{}
+	f.API = &api
+	f.Pods = &fakenode.Pods{}
 	return f.agent(t)
 }

@@ -27,7 +27,8 @@ func TestSlowAgentIsStaleButNotStuck(t *testing.T) {
 	f.AddInstance(t, "/pod/db", "pg-0")
 	synctest.Test(t, func(t *testing.T) {
 		a := f.agent(t)
-		s, finish := NewServer(a, a.log), make(chan struct{})
+		s := NewServer(a, a.log)
+		finish := make(chan struct{})
 		defer close(finish)
 		go a.snapshots.Run(t.Context(), time.Second, func(context.Context) {
 			<-finish
@@ -71,8 +72,10 @@ func TestAnEmergencyStopDoesNotWaitForATick(t *testing.T) {
 	f.AddInstance(t, "/pod/db", "pg-0")
 	synctest.Test(t, func(t *testing.T) {
 		a := f.agent(t)
-		snap, start := a.Snapshot(), time.Now()
-		snap.Instances[0].Deferred, snap.Faults = true, []state.Fault{{UID: "f", Phase: state.FaultActive}}
+		snap := a.Snapshot()
+		start := time.Now()
+		snap.Instances[0].Deferred = true
+		snap.Faults = []state.Fault{{UID: "f", Phase: state.FaultActive}}
 		status, err := NewServer(a, a.log).Status(t.Context(), nil)
 		require.NoError(t, err)
 		require.Len(t, status.GetFaults(), 1)

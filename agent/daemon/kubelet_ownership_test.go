@@ -23,7 +23,8 @@ func TestUnknownKubeletSettingsAreReported(t *testing.T) {
 	a = f.inCluster(t, a, fakenode.APIServer{KubeletErr: errors.New(`nodes "n1" is forbidden`)})
 	a.tick(t.Context())
 	require.Equal(t, state.Capability{
-		Name: "limits-of-pods", Detail: `the managing component is unknown (cgroup driver unknown, the kubelet version is unknown: nodes "n1" is forbidden)`,
+		Name:   "limits-of-pods",
+		Detail: `the managing component is unknown (cgroup driver unknown, the kubelet version is unknown: nodes "n1" is forbidden)`,
 	}, a.Snapshot().Capability("limits-of-pods"))
 }
 
@@ -36,7 +37,8 @@ func TestDoctorShowsCgroupOwners(t *testing.T) {
 	fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.CPUManagerState), `{"policyName":"static","defaultCpuSet":"0-3"}`)
 	a.kubelet.Refresh()
 	a.tick(t.Context())
-	require.Equal(t, state.Capability{Name: "limits-of-pods", OK: true, Detail: "managed by the kubelet (cgroup driver systemd, kubelet v1.36.1+k3s1)"},
+	require.Equal(t,
+		state.Capability{Name: "limits-of-pods", OK: true, Detail: "managed by the kubelet (cgroup driver systemd, kubelet v1.36.1+k3s1)"},
 		a.Snapshot().Capability("limits-of-pods"))
 	places := a.Snapshot().Capability("places-of-pods")
 	require.False(t, places.OK, "no runtime is connected")

@@ -32,8 +32,10 @@ import (
 
 // The cost of a tick on an idle node, for the node and for each instance.
 const (
-	idleSystemCalls, idleSystemCallsEach = 21, 7
-	idleAllocations, idleAllocationsEach = 150, 10
+	idleSystemCalls     = 21
+	idleSystemCallsEach = 7
+	idleAllocations     = 150
+	idleAllocationsEach = 10
 )
 
 func TestLanes(t *testing.T) {
@@ -59,7 +61,9 @@ type largeNode struct {
 
 func startLargeNode(t *testing.T) *largeNode {
 	cfg := digestsOnly()
-	cfg.NodeName, cfg.StateDir, cfg.Discover = "n1", t.TempDir(), time.Hour
+	cfg.NodeName = "n1"
+	cfg.StateDir = t.TempDir()
+	cfg.Discover = time.Hour
 	a, err := New(cfg, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	t.Cleanup(a.Close)
@@ -67,7 +71,8 @@ func startLargeNode(t *testing.T) *largeNode {
 	require.NotNil(t, a.probe.Timer(), "%v", capabilities)
 	t.Cleanup(a.readEvents())
 
-	n, source := &largeNode{Agent: a}, &fixture{}
+	n := &largeNode{Agent: a}
+	source := &fixture{}
 	for range snapshot.SmallNode + 1 {
 		n.startServer(t)
 	}
@@ -124,7 +129,8 @@ func awaitTicks(t *testing.T, check func(c *assert.CollectT)) {
 
 // idleTickIsCheap takes the cheapest ticks, because some end a step, and other goroutines allocate too.
 func (n *largeNode) idleTickIsCheap(t *testing.T) {
-	calls, allocations := math.MaxInt, math.MaxInt
+	calls := math.MaxInt
+	allocations := math.MaxInt
 	awaitTicks(t, func(c *assert.CollectT) {
 		calls = min(calls, countSystemCalls(c, func() { n.next() }))
 		allocations = min(allocations, int(testing.AllocsPerRun(1, func() { n.next() })))
@@ -203,9 +209,11 @@ func (n *largeNode) digestsAreDeferred(t *testing.T) {
 }
 
 func (n *largeNode) limitsAreNotDeferred(t *testing.T) {
-	quota, memory := "cpu.max", "memory.max"
+	quota := "cpu.max"
+	memory := "memory.max"
 	if kerneltest.CgroupV1() {
-		quota, memory = "cpu.cfs_quota_us", "memory.limit_in_bytes"
+		quota = "cpu.cfs_quota_us"
+		memory = "memory.limit_in_bytes"
 	}
 	write := func(server int, file, value string) state.Resources {
 		fakenode.Write(t, kerneltest.CgroupFile(n.servers[server].Cgroup, file), value)

@@ -23,7 +23,10 @@ func TestOversizedRequestIsRejected(t *testing.T) {
 	e := newEdge(t, true)
 	c := e.up()
 	policy := func(size int) error {
-		_, err := c.Apply(t.Context(), &agentpb.ApplyRequest{Epoch: 1, Desired: &agentpb.ApplyRequest_Policy{Policy: &agentpb.Policy{Digest: strings.Repeat("d", size)}}})
+		_, err := c.Apply(t.Context(), &agentpb.ApplyRequest{
+			Epoch:   1,
+			Desired: &agentpb.ApplyRequest_Policy{Policy: &agentpb.Policy{Digest: strings.Repeat("d", size)}},
+		})
 		return err
 	}
 	err := policy(rpc.MaxMessage)
@@ -54,8 +57,10 @@ func TestStreamsPerClientAreLimited(t *testing.T) {
 		} {
 			require.NoError(t, headers.WriteField(hpack.HeaderField{Name: h[0], Value: h[1]}))
 		}
-		require.NoError(t, frames.WriteHeaders(http2.HeadersFrameParam{StreamID: uint32(2*i + 1), BlockFragment: block.Bytes(), EndHeaders: true}))
+		require.NoError(t,
+			frames.WriteHeaders(http2.HeadersFrameParam{StreamID: uint32(2*i + 1), BlockFragment: block.Bytes(), EndHeaders: true}))
 	}
+
 	for {
 		f, err := frames.ReadFrame()
 		require.NoError(t, err)
@@ -65,6 +70,7 @@ func TestStreamsPerClientAreLimited(t *testing.T) {
 			break
 		}
 	}
+
 	_, err = c.Status(t.Context(), &agentpb.StatusRequest{})
 	require.NoError(t, err, "on a connection of its own")
 }

@@ -44,6 +44,7 @@ func holding1(t *testing.T, name string, mib int) state.Instance {
 		in.Cgroup.Paths[controller] = "/" + name
 		fmt.Fprintf(&join, "echo $$ >%s/cgroup.procs; ", dir)
 	}
+
 	fi, err := os.Stat(filepath.Join(root1, "memory", name))
 	require.NoError(t, err)
 	in.Cgroup.ID = fi.Sys().(*syscall.Stat_t).Ino
@@ -54,7 +55,8 @@ func holding1(t *testing.T, name string, mib int) state.Instance {
 		require.NoError(t, syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL))
 		_ = cmd.Wait() // it was killed
 	})
-	in.MainPID, in.PIDs = cmd.Process.Pid, []int{cmd.Process.Pid}
+	in.MainPID = cmd.Process.Pid
+	in.PIDs = []int{cmd.Process.Pid}
 	require.Eventually(t, func() bool { return anonymous1(t, name)[0] >= int64(mib)<<20 }, time.Minute, 50*time.Millisecond)
 	return in
 }
@@ -84,7 +86,9 @@ func TestV1PinDoesNotStallAndIsReverted(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(root1, "cpuset/large", "cpuset.memory_migrate"), []byte("1"), 0))
 	var err error
 	halfway := func() bool { on := anonymous1(t, "large"); return min(on[0], on[1]) > 16<<20 }
-	changes := cgroupChangesDuring(t, root1+"/cpuset", halfway, func() { _, err = a.Place(t.Context(), "large", "", new(1), placement.Options{}) })
+	changes := cgroupChangesDuring(t, root1+"/cpuset", halfway, func() {
+		_, err = a.Place(t.Context(), "large", "", new(1), placement.Options{})
+	})
 	require.NoError(t, err)
 	require.Equal(t, []string{"1", "1", "0"}, []string{cpuset("cpuset.cpus"), cpuset("cpuset.mems"), cpuset("cpuset.memory_migrate")})
 	lies := anonymous1(t, "large")
@@ -116,10 +120,12 @@ func cgroupChangesDuring(t *testing.T, root string, halfway func() bool, migrate
 		for _, to := range []string{dir, root} {
 			require.NoError(t, os.WriteFile(filepath.Join(to, "cgroup.procs"), []byte(strconv.Itoa(cmd.Process.Pid)), 0))
 		}
+
 		require.NoError(t, syscall.Rmdir(dir))
 		if started && halfway() {
 			changes++
 		}
+
 		select {
 		case <-done:
 			return changes

@@ -19,7 +19,8 @@ import (
 
 // TestExclusiveCores is on a machine with two cores on each of its two nodes.
 func TestExclusiveCores(t *testing.T) {
-	alone, other := holding(t, "alone", 8), holding(t, "other", 8)
+	alone := holding(t, "alone", 8)
+	other := holding(t, "other", 8)
 	for _, in := range []state.Instance{alone, other} {
 		require.NoError(t, os.WriteFile(filepath.Join(in.ID, "cpu.max"), []byte("100000 100000"), 0))
 	}
@@ -60,17 +61,20 @@ func TestExclusiveCores(t *testing.T) {
 // TestExclusiveCoresOnOneNode is on a machine with two cores and one NUMA node.
 func TestExclusiveCoresOnOneNode(t *testing.T) {
 	require.Equal(t, "0", fakenode.Read(t, "/sys/devices/system/node/online"))
-	alone, other := holding(t, "alone", 8), holding(t, "other", 8)
+	alone := holding(t, "alone", 8)
+	other := holding(t, "other", 8)
 	for _, in := range []state.Instance{alone, other} {
 		require.NoError(t, os.WriteFile(filepath.Join(in.ID, "cpu.max"), []byte("100000 100000"), 0))
 	}
+
 	other.Declared = &state.Declared{Namespace: "db", Pod: "other", Policy: "db/postgres", NUMA: state.NUMASingleNode}
 	a := pinner(t, pinConfig(t), alone, other)
 	atWork(t, a)
 	runOn := func(first, second string) {
 		t.Helper()
 		require.Eventually(t, func() bool {
-			return fakenode.Read(t, filepath.Join(alone.ID, "cpuset.cpus.effective")) == first && fakenode.Read(t, filepath.Join(other.ID, "cpuset.cpus.effective")) == second
+			return fakenode.Read(t, filepath.Join(alone.ID, "cpuset.cpus.effective")) == first &&
+				fakenode.Read(t, filepath.Join(other.ID, "cpuset.cpus.effective")) == second
 		}, time.Minute, 50*time.Millisecond)
 	}
 	_, err := a.Place(t.Context(), "alone", "", nil, placement.Options{Cores: "own"})
@@ -89,7 +93,8 @@ func holding(t *testing.T, name string, mib int) state.Instance {
 	t.Helper()
 	// dd fills its buffer and then waits for ever to be rid of it.
 	in := inCgroup(t, fmt.Sprintf("taskset -c 0 dd if=/dev/zero bs=%dM count=1 | sleep 1000", mib)).Instance
-	in.Name, in.Source = name, "standalone"
+	in.Name = name
+	in.Source = "standalone"
 	filled := func() bool { return fakenode.AnonymousBytes(t, in.ID, 0) >= int64(mib)<<20 }
 	require.Eventually(t, filled, time.Minute, 50*time.Millisecond)
 	return in

@@ -53,9 +53,22 @@ func inhabitedBy(t *testing.T, path, pod, uid, wants string) state.Instance {
 	fi, err := fd.Stat()
 	require.NoError(t, err)
 	return state.Instance{
-		ID: "bank/" + pod + "/db", Name: pod, Engine: state.PostgreSQL, Source: "kubernetes", MainPID: cmd.Process.Pid, PIDs: []int{cmd.Process.Pid},
-		Cgroup:   state.Cgroup{Version: 2, Path: path, ID: fi.Sys().(*syscall.Stat_t).Ino},
-		Declared: &state.Declared{Namespace: "bank", Pod: pod, PodUID: uid, Policy: "bank/postgres", Cluster: "ledger", Role: "primary", NUMA: wants},
+		ID:      "bank/" + pod + "/db",
+		Name:    pod,
+		Engine:  state.PostgreSQL,
+		Source:  "kubernetes",
+		MainPID: cmd.Process.Pid,
+		PIDs:    []int{cmd.Process.Pid},
+		Cgroup:  state.Cgroup{Version: 2, Path: path, ID: fi.Sys().(*syscall.Stat_t).Ino},
+		Declared: &state.Declared{
+			Namespace: "bank",
+			Pod:       pod,
+			PodUID:    uid,
+			Policy:    "bank/postgres",
+			Cluster:   "ledger",
+			Role:      "primary",
+			NUMA:      wants,
+		},
 	}
 }
 
@@ -73,8 +86,11 @@ func runHolder(t *testing.T, instances ...state.Instance) *Agent {
 	f := &fixture{}
 	f.Result.Instances = instances
 	cfg := Default()
-	cfg.NodeName, cfg.Probe, cfg.StateDir = "n1", "off", t.TempDir()
-	cfg.Tick, cfg.Discover = 100*time.Millisecond, 100*time.Millisecond
+	cfg.NodeName = "n1"
+	cfg.Probe = "off"
+	cfg.StateDir = t.TempDir()
+	cfg.Tick = 100 * time.Millisecond
+	cfg.Discover = 100 * time.Millisecond
 	a, err := New(cfg, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	t.Cleanup(a.Close)
@@ -91,10 +107,12 @@ func runHolder(t *testing.T, instances ...state.Instance) *Agent {
 }
 
 func TestPrimariesOfAClusterAreSpreadOverNUMANodes(t *testing.T) {
-	first, second := inhabitedBy(t, heldPath+"-0", "ledger-0", fakenode.PodUID, state.NUMASpread), inhabitedBy(t, heldPath+"-1", "ledger-1", fakenode.PodUID[:35]+"b", state.NUMASpread)
+	first := inhabitedBy(t, heldPath+"-0", "ledger-0", fakenode.PodUID, state.NUMASpread)
+	second := inhabitedBy(t, heldPath+"-1", "ledger-1", fakenode.PodUID[:35]+"b", state.NUMASpread)
 	a := runHolder(t, first, second)
 	require.Eventually(t, func() bool {
-		one, other := memsOf(t, first), memsOf(t, second)
+		one := memsOf(t, first)
+		other := memsOf(t, second)
 		return one == "0" && other == "1" || one == "1" && other == "0"
 	}, 45*time.Second, 50*time.Millisecond)
 	require.Eventually(t, func() bool {
@@ -132,7 +150,8 @@ func TestPlacementIsRepairedUntilConflict(t *testing.T) {
 	held := func(want string) {
 		require.Eventually(t, func() bool {
 			s := a.Snapshot()
-			return s != nil && len(s.Instances) == 1 && mems() == want && s.Instances[0].PlacementErr == "" && s.Instances[0].Placement != nil
+			return s != nil && len(s.Instances) == 1 && mems() == want && s.Instances[0].PlacementErr == "" &&
+				s.Instances[0].Placement != nil
 		}, 45*time.Second, 50*time.Millisecond, "its cpuset is to be %q, is %q", want, mems())
 	}
 	require.Eventually(t, func() bool { return mems() == "0" || mems() == "1" }, 45*time.Second, 50*time.Millisecond)
@@ -142,11 +161,13 @@ func TestPlacementIsRepairedUntilConflict(t *testing.T) {
 		require.True(t, time.Now().Before(end), "nobody notices who writes")
 		shellWrites(t, "cpuset.mems", node)
 	}
+
 	for range writer.MaxRewrites {
 		shellWrites(t, "cpuset.mems", "0-1")
 		require.Eventually(t, func() bool { return mems() == node }, 45*time.Second, 50*time.Millisecond)
 		held(node)
 	}
+
 	all, err := os.ReadFile("/sys/fs/cgroup/cpuset.cpus.effective")
 	require.NoError(t, err)
 	shellWrites(t, "cpuset.cpus", strings.TrimSpace(string(all)))
@@ -154,5 +175,6 @@ func TestPlacementIsRepairedUntilConflict(t *testing.T) {
 		return strings.Contains(a.Snapshot().Instances[0].PlacementErr, " writes its cpuset (4 times")
 	}, 45*time.Second, 50*time.Millisecond)
 	require.Regexp(t, `^sh \(process \d+, child of .+\) writes its cpuset`, a.Snapshot().Instances[0].PlacementErr)
-	require.Eventually(t, func() bool { return mems() == "0-1" }, 45*time.Second, 50*time.Millisecond, "it is not left with the memory of one node")
+	require.Eventually(t, func() bool { return mems() == "0-1" }, 45*time.Second, 50*time.Millisecond,
+		"it is not left with the memory of one node")
 }

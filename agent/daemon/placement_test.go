@@ -27,7 +27,8 @@ func TestAKubeletThatGivesCPUsAwayFromNowOnIsNoticed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, in := fourNodes(t, state.NUMASingleNode)
 		in.Source = "kubernetes"
-		node, cpuState := filepath.Join(f.Root, "sys/devices/system/node"), filepath.Join(f.Root, "proc/1/root", fakenode.CPUManagerState)
+		node := filepath.Join(f.Root, "sys/devices/system/node")
+		cpuState := filepath.Join(f.Root, "proc/1/root", fakenode.CPUManagerState)
 		fakenode.Write(t, filepath.Join(node, "node0/cpulist"), "0-2\n")
 		fakenode.Write(t, filepath.Join(node, "node1/cpulist"), "3\n")
 		f.SetCpuset(t, "0-2", "0")
@@ -66,10 +67,18 @@ func crowded(t *testing.T) (*fixture, *Agent) {
 	t.Helper()
 	f := newFixture(t)
 	for _, name := range []string{"orders", "ledger"} {
-		f.AddInstance(t, "/db/"+name, name).Declared = &state.Declared{Namespace: "db", Pod: name, PodUID: name, Policy: "db/postgres", NUMA: state.NUMASingleNode, Role: state.RoleReplica}
+		f.AddInstance(t, "/db/"+name, name).Declared = &state.Declared{
+			Namespace: "db",
+			Pod:       name,
+			PodUID:    name,
+			Policy:    "db/postgres",
+			NUMA:      state.NUMASingleNode,
+			Role:      state.RoleReplica,
+		}
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup/db", name, "memory.max"), "2147483648\n")
 		f.Confine(t, name, 0)
 	}
+
 	a := f.agent(t)
 	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Lines: &pool.Rules{
 		Class: "standard", CPU: pool.Default().CPU, Memory: pool.Default().Memory, From: "core", Rebalance: true,
@@ -81,7 +90,8 @@ func crowded(t *testing.T) (*fixture, *Agent) {
 // week lets all instances have worked hard for more than a week, but for the hours of the day
 // from one on.
 func week(a *Agent, quiet, hours int) {
-	now, used := time.Now(), time.Duration(0)
+	now := time.Now()
+	used := time.Duration(0)
 	for m := 170 * 60; m >= 0; m-- {
 		at := now.Add(-time.Duration(m) * time.Minute)
 		if (at.UTC().Hour()-quiet+24)%24 >= hours {
@@ -138,7 +148,8 @@ func TestAMoveForANodePoolWaitsForAQuietHour(t *testing.T) {
 		require.Nil(t, a.Snapshot().Pool.Last)
 
 		reply, err := NewServer(a, a.log).Execute(t.Context(), &agentpb.ApplyRequest{
-			Instance: "orders", Desired: &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{Node: new(int32(1)), Rebalance: true}},
+			Instance: "orders",
+			Desired:  &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{Node: new(int32(1)), Rebalance: true}},
 		})
 		require.NoError(t, err)
 		require.NotEmpty(t, reply.GetChanges())

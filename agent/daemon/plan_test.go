@@ -63,9 +63,18 @@ func TestPlanFollowsTheApartPolicy(t *testing.T) {
 	for _, name := range []string{"orders-0", "orders-1"} {
 		in := f.AddInstance(t, "/db/"+name, name)
 		in.Namespace = "db"
-		in.Declared = &state.Declared{Namespace: "db", Pod: name, PodUID: name, Policy: "db/orders", Cluster: "orders", Role: state.RolePrimary, NUMA: state.NUMASingleNode}
+		in.Declared = &state.Declared{
+			Namespace: "db",
+			Pod:       name,
+			PodUID:    name,
+			Policy:    "db/orders",
+			Cluster:   "orders",
+			Role:      state.RolePrimary,
+			NUMA:      state.NUMASingleNode,
+		}
 		f.Confine(t, name, 0)
 	}
+
 	a := f.agent(t)
 	require.Empty(t, planOf(t, a), "their policy does not ask for it")
 	for i := range f.Result.Instances {
@@ -73,6 +82,7 @@ func TestPlanFollowsTheApartPolicy(t *testing.T) {
 		d.NUMA = state.NUMASpread
 		f.Result.Instances[i].Declared = &d
 	}
+
 	moves := planOf(t, a)
 	require.Len(t, moves, 1)
 	require.Equal(t, "it is separated from other instances of its cluster", moves[0].GetGain())
@@ -114,16 +124,19 @@ func TestAPlanGivesRoomBelowABlueLineOnce(t *testing.T) {
 	for node, list := range map[string]string{"node0": "10 21 21\n", "node1": "21 10 21\n", "node2": "21 21 10\n"} {
 		fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node", node, "distance"), list)
 	}
+
 	fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/online"), "0-2\n")
 	fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node2/cpulist"), "4\n")
 	fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/cpu/online"), "0-4\n")
 	fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/cpu/cpu4/topology/thread_siblings_list"), "4\n")
-	fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node2/meminfo"), "Node 2 MemTotal: 4194304 kB\nNode 2 MemFree: 4000000 kB\n")
+	fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node2/meminfo"),
+		"Node 2 MemTotal: 4194304 kB\nNode 2 MemFree: 4000000 kB\n")
 	for name, node := range map[string]int{"a": 0, "b": 0, "c": 1, "d": 1} {
 		f.AddInstance(t, "/db/"+name, name)
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup/db", name, "memory.max"), "1825361101\n") // 1.7 GiB
 		f.Confine(t, name, node)
 	}
+
 	a := f.agent(t)
 	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Lines: &pool.Rules{
 		Class: "standard", CPU: pool.Default().CPU, Memory: pool.Default().Memory, From: "core",
@@ -182,10 +195,12 @@ func TestANodeSaysWhatHugePagesItHas(t *testing.T) {
 		fakenode.Write(t, filepath.Join(pools, size, "nr_hugepages"), n[0])
 		fakenode.Write(t, filepath.Join(pools, size, "free_hugepages"), n[1])
 	}
+
 	nodes := rpc.SnapshotToPB(f.agent(t).Snapshot()).GetNodes()
 	require.Empty(t, nodes[0].GetHugePages())
 	require.Len(t, nodes[1].GetHugePages(), 2)
-	require.True(t, proto.Equal(&agentpb.HugePages{PageBytes: 2 << 20, TotalBytes: 1000 << 20, FreeBytes: 240 << 20}, nodes[1].GetHugePages()[0]))
+	require.True(t,
+		proto.Equal(&agentpb.HugePages{PageBytes: 2 << 20, TotalBytes: 1000 << 20, FreeBytes: 240 << 20}, nodes[1].GetHugePages()[0]))
 	require.EqualValues(t, 1<<30, nodes[1].GetHugePages()[1].GetPageBytes())
 }
 

@@ -30,12 +30,13 @@ func TestOneTenantsDeclarationDoesNotKeepAnothersFromTheNode(t *testing.T) {
 	f.Pods = pod
 	a := f.agent(t)
 	declare := func(digest, engine string, dry bool) error {
-		_, err := NewServer(a, slog.New(slog.DiscardHandler)).Execute(t.Context(), &agentpb.ApplyRequest{DryRun: dry, Desired: &agentpb.ApplyRequest_Policy{Policy: &agentpb.Policy{
-			Digest: digest, Instances: []*agentpb.Declared{
-				{Namespace: "a", Pod: "pg-0", PodUid: "u1", Engine: engine, Policy: "a/pg", Numa: "none"},
-				{Namespace: "b", Pod: "my-0", PodUid: "u2", Engine: "mysql", Policy: "b/my", Numa: "none"},
-			},
-		}}})
+		_, err := NewServer(a, slog.New(slog.DiscardHandler)).Execute(t.Context(),
+			&agentpb.ApplyRequest{DryRun: dry, Desired: &agentpb.ApplyRequest_Policy{Policy: &agentpb.Policy{
+				Digest: digest, Instances: []*agentpb.Declared{
+					{Namespace: "a", Pod: "pg-0", PodUid: "u1", Engine: engine, Policy: "a/pg", Numa: "none"},
+					{Namespace: "b", Pod: "my-0", PodUid: "u2", Engine: "mysql", Policy: "b/my", Numa: "none"},
+				},
+			}}})
 		return err
 	}
 	require.ErrorContains(t, declare("d1", "oracle", true), `engine "oracle" is unknown`)
@@ -65,7 +66,10 @@ func TestAPolicyIsKeptAndFollowed(t *testing.T) {
 	pod := new(fakenode.Pods)
 	f.Pods = pod
 	a := f.agent(t)
-	declared := []state.Declared{fakenode.Ledger(func(d *state.Declared) { d.Pod, d.PodUID = "ledger-1", "u2" }), fakenode.Ledger()}
+	declared := []state.Declared{fakenode.Ledger(func(d *state.Declared) {
+		d.Pod = "ledger-1"
+		d.PodUID = "u2"
+	}), fakenode.Ledger()}
 
 	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Pods: declared}, true))
 	require.Empty(t, pod.Declared, "a dry run changes nothing")
@@ -114,13 +118,15 @@ func TestADamagedPolicyIsSetAsideAndNothingIsFollowed(t *testing.T) {
 			a := f.agent(t)
 			require.Empty(t, a.policy.Digest())
 			require.Len(t, a.Snapshot().Unresolved, 1)
-			require.Contains(t, a.Snapshot().Unresolved[0], "no policy is active until the controller sends it again: the saved policy is corrupted")
+			require.Contains(t, a.Snapshot().Unresolved[0],
+				"no policy is active until the controller sends it again: the saved policy is corrupted")
 			kept, err := filepath.Glob(filepath.Join(f.Root, "state/policy.json.damaged-*"))
 			require.NoError(t, err)
 			require.Len(t, kept, 1)
 			require.NoFileExists(t, a.policyPath())
 
-			require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d2", Pods: []state.Declared{fakenode.Ledger()}}, false))
+			require.NoError(t,
+				a.SetPolicy(t.Context(), policy.Declarations{Digest: "d2", Pods: []state.Declared{fakenode.Ledger()}}, false))
 			a.tick(t.Context())
 			require.Empty(t, a.Snapshot().Unresolved)
 		})
@@ -132,7 +138,8 @@ func TestAnAgentThatLooksAtNoPodsSaysSo(t *testing.T) {
 	a := f.agent(t)
 	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Pods: []state.Declared{fakenode.Ledger()}}, false))
 	a.tick(t.Context())
-	require.Equal(t, []string{"1 pods are declared, but Kubernetes discovery is disabled: start the agent with --kubernetes"}, a.Snapshot().Unresolved)
+	require.Equal(t, []string{"1 pods are declared, but Kubernetes discovery is disabled: start the agent with --kubernetes"},
+		a.Snapshot().Unresolved)
 }
 
 func TestTheAPIServersStateIsInTheSnapshot(t *testing.T) {
@@ -162,7 +169,9 @@ func TestTheAPIServersStateIsInTheSnapshot(t *testing.T) {
 func TestKubeletOwnsPodLimits(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
-	in.Source, in.Namespace, in.Pod = "kubernetes", "bank", "orders-0"
+	in.Source = "kubernetes"
+	in.Namespace = "bank"
+	in.Pod = "orders-0"
 	f.AddInstance(t, "/db/alone", "alone")
 	f.AddInstance(t, "/kubepods.slice/kubepods-pod1.slice/cri-containerd-1.scope", "unknown")
 	a := f.agent(t)
@@ -174,7 +183,10 @@ func TestKubeletOwnsPodLimits(t *testing.T) {
 		o      resize.Options
 		says   string
 	}{
-		{"kubelet writes", new(true), resize.Options{DryRun: true}, `the kubelet manages the limits of pod "bank/orders-0": use ` + "`kubectl mooring resize`, or --raw"},
+		{
+			"kubelet writes", new(true), resize.Options{DryRun: true},
+			`the kubelet manages the limits of pod "bank/orders-0": use ` + "`kubectl mooring resize`, or --raw",
+		},
 		{"kubelet writes, forced", new(true), resize.Options{DryRun: true, Force: true}, "the kubelet manages the limits"},
 		{"kubelet writes, raw", new(true), resize.Options{DryRun: true, Raw: true}, ""},
 		{"not known who", nil, resize.Options{DryRun: true}, "the API server has not responded yet"},
@@ -190,6 +202,7 @@ func TestKubeletOwnsPodLimits(t *testing.T) {
 				require.ErrorIs(t, err, reject.ErrRefused)
 				require.ErrorContains(t, err, c.says)
 			}
+
 			_, err = a.Resize(t.Context(), "unknown", want, c.o)
 			require.Equal(t, c.says != "", err != nil, "a server in a pod that nothing declares: %v", err)
 			_, err = a.Resize(t.Context(), "alone", want, c.o)
@@ -210,7 +223,8 @@ func TestRecreatedPodIsNotTheTarget(t *testing.T) {
 	require.ErrorContains(t, err, "the pod was recreated")
 	_, err = a.Place(t.Context(), "orders", "", nil, placement.Options{PodUID: "u2"})
 	require.ErrorContains(t, err, "the pod was recreated")
-	_, _, err = a.StartFault(t.Context(), chaos.Spec{UID: "f", Kind: "freeze", Instance: "orders", Duration: time.Second}, injector.Options{PodUID: "u2"})
+	_, _, err = a.StartFault(t.Context(), chaos.Spec{UID: "f", Kind: "freeze", Instance: "orders", Duration: time.Second},
+		injector.Options{PodUID: "u2"})
 	require.ErrorContains(t, err, "the pod was recreated")
 }
 

@@ -97,10 +97,12 @@ func TestTicksFillAProfileFromTheKernelsFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := f.agent(t)
 		for minute := range 75 {
-			fakenode.Write(t, filepath.Join(f.Root, "cgroup/db/orders/cpu.stat"), fmt.Sprintf("usage_usec %d\nthrottled_usec 0\n", minute*30_000_000))
+			fakenode.Write(t, filepath.Join(f.Root, "cgroup/db/orders/cpu.stat"),
+				fmt.Sprintf("usage_usec %d\nthrottled_usec 0\n", minute*30_000_000))
 			time.Sleep(time.Minute)
 			a.tick(t.Context())
 		}
+
 		r, err := NewServer(a, a.log).Profile(t.Context(), &agentpb.ProfileRequest{Instance: "orders"})
 		require.NoError(t, err)
 		known := 0
@@ -112,6 +114,7 @@ func TestTicksFillAProfileFromTheKernelsFiles(t *testing.T) {
 				}
 			}
 		}
+
 		require.GreaterOrEqual(t, known, 2)
 		a.Close()
 	})

@@ -21,8 +21,10 @@ func TestQueryPlanAcceptsOnlyADigestOfTheNamespace(t *testing.T) {
 		require.Error(t, err)
 		require.NotContains(t, err.Error(), "payroll")
 	}
+
 	for reason, noText := range map[string]bool{"set spec.probe.plans": false, "hidden": true} {
-		reply, err := s.QueryPlan(t.Context(), &agentpb.QueryPlanRequest{Namespace: "shop", Pod: "orders-0", Digest: digest, NoText: noText})
+		reply, err := s.QueryPlan(t.Context(),
+			&agentpb.QueryPlanRequest{Namespace: "shop", Pod: "orders-0", Digest: digest, NoText: noText})
 		require.NoError(t, err)
 		require.Contains(t, reply.GetUnavailable(), reason)
 		require.Empty(t, reply.GetPlans())

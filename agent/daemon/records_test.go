@@ -62,12 +62,15 @@ func TestRecordsThatWouldNeverComeAreRefused(t *testing.T) {
 		says    string
 	}{
 		"an unknown instance": {&agentpb.RecordsRequest{Instance: "nobody"}, codes.InvalidArgument, `"nobody"`},
-		"an unknown kind":     {&agentpb.RecordsRequest{Kinds: []string{"slow", "ddls"}}, codes.InvalidArgument, `kind "ddls" must be one of ["slow" "failed"`},
+		"an unknown kind": {
+			&agentpb.RecordsRequest{Kinds: []string{"slow", "ddls"}}, codes.InvalidArgument, `kind "ddls" must be one of ["slow" "failed"`,
+		},
 	} {
 		err := s.Records(c.request, nil)
 		require.Equal(t, c.code, status.Code(err), name)
 		require.ErrorContains(t, err, c.says, name)
 	}
+
 	a.probe.Open(t.Context(), "off")
 	a.tick(t.Context())
 	err := s.Records(&agentpb.RecordsRequest{Instance: "orders"}, nil)
@@ -91,7 +94,13 @@ func TestRecordsAreStreamedWhateverClientsCallThemselves(t *testing.T) {
 	// Nothing tells that it has subscribed but a record.
 	var first *agentpb.Record
 	require.Eventually(t, func() bool {
-		a.records.Recorder().Session(&record.Session{ID: "/db/orders", Kind: record.KindRefused, User: "\xff", Database: "a\xd5\xc5", Code: "28P01"})
+		a.records.Recorder().Session(&record.Session{
+			ID:       "/db/orders",
+			Kind:     record.KindRefused,
+			User:     "\xff",
+			Database: "a\xd5\xc5",
+			Code:     "28P01",
+		})
 		select {
 		case first = <-l.sent:
 			return true
@@ -99,9 +108,17 @@ func TestRecordsAreStreamedWhateverClientsCallThemselves(t *testing.T) {
 			return false
 		}
 	}, fakenode.WaitTimeout, time.Millisecond)
-	require.Equal(t, []string{`\xff`, `a\xd5\xc5`, "28P01", "refused"}, []string{first.GetUser(), first.GetDatabase(), first.GetCode(), first.GetKind()})
+	require.Equal(t, []string{`\xff`, `a\xd5\xc5`, "28P01", "refused"},
+		[]string{first.GetUser(), first.GetDatabase(), first.GetCode(), first.GetKind()})
 	a.records.Recorder().Statement(&record.Statement{ID: "/db/orders", Audited: true, Operation: "ddl"})
-	a.records.Recorder().Statement(&record.Statement{ID: "/db/orders", Slow: true, Operation: "select", Text: "select ?", Duration: time.Second, Rows: 3})
+	a.records.Recorder().Statement(&record.Statement{
+		ID:        "/db/orders",
+		Slow:      true,
+		Operation: "select",
+		Text:      "select ?",
+		Duration:  time.Second,
+		Rows:      3,
+	})
 	for r := range l.sent {
 		if r.GetKind() == "slow" {
 			require.Equal(t, "select ?", r.GetStatement())
@@ -111,6 +128,7 @@ func TestRecordsAreStreamedWhateverClientsCallThemselves(t *testing.T) {
 		}
 		require.Equal(t, "refused", r.GetKind(), "the others were not asked for")
 	}
+
 	cancel()
 	require.NoError(t, <-ended)
 }
@@ -136,7 +154,10 @@ func TestAuditWithoutASinkIsLogged(t *testing.T) {
 
 	a.Close()
 	path := filepath.Join(f.Root, "records.jsonl")
-	f.configure = func(c *Config) { c.Audit, c.Records = []string{"ddl"}, path }
+	f.configure = func(c *Config) {
+		c.Audit = []string{"ddl"}
+		c.Records = path
+	}
 	a = f.agent(t)
 	a.tick(t.Context())
 	require.Equal(t, 1, strings.Count(log.String(), says))

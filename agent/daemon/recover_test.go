@@ -37,6 +37,7 @@ func (f *fixture) interrupted(t *testing.T, boot, cpu, memory string) {
 			Path: path, CgroupID: fi.Sys().(*syscall.Stat_t).Ino, New: v.fresh, Old: v.old,
 		}})
 	}
+
 	record, err := op.Encode()
 	require.NoError(t, err)
 	a := f.agent(t)

@@ -40,7 +40,9 @@ func TestPodsUnderSystemd(t *testing.T) {
 		actAsDatabase(t)
 		return
 	}
-	client, name := startContainerd(t), t.Name()
+
+	client := startContainerd(t)
+	name := t.Name()
 	for _, handler := range []string{"runc", "crun"} {
 		t.Run(handler, func(t *testing.T) {
 			n := &systemdNode{systemdPod: startPod(t, client, handler, name), stateDir: t.TempDir()}
@@ -53,6 +55,7 @@ func TestPodsUnderSystemd(t *testing.T) {
 			if !n.v1 {
 				require.Equal(t, handler == "crun", filepath.Base(in.Cgroup.Path) == "container")
 			}
+
 			n.instance = in.Instance
 			reloadSystemd(t) // this lifts runc's swap limit
 			_ = t.Run("growth", n.testGrowth) && t.Run("pins", n.testPins) && t.Run("faults", n.testFaults) &&
@@ -72,8 +75,12 @@ type systemdNode struct {
 
 func (n *systemdNode) startAgent(t *testing.T, runtimeMode string) {
 	cfg := Default()
-	cfg.NodeName, cfg.Probe, cfg.StateDir, cfg.Runtime = "n1", "off", n.stateDir, runtimeMode
-	cfg.Tick, cfg.Discover = 500*time.Millisecond, 2*time.Second
+	cfg.NodeName = "n1"
+	cfg.Probe = "off"
+	cfg.StateDir = n.stateDir
+	cfg.Runtime = runtimeMode
+	cfg.Tick = 500 * time.Millisecond
+	cfg.Discover = 2 * time.Second
 	k := discovery.NewKubernetes(n.systemdPod, cfg.NodeName, discovery.Options{})
 	env := (&fixture{clock: kernel.BootTime}).environment()
 	env.sources = func(*Config, *statedisk.Disk, func(int) bool) (sources, error) {
@@ -90,7 +97,8 @@ func (n *systemdNode) startAgent(t *testing.T, runtimeMode string) {
 	wg.Go(func() { a.snapshots.Run(ctx, cfg.Tick, a.tick) })
 	wg.Go(func() { a.reconcile(ctx) })
 	wg.Go(func() { a.followRuntime(ctx) })
-	n.agent, n.stop = a, func() { cancel(); wg.Wait(); a.Close() }
+	n.stop = func() { cancel(); wg.Wait(); a.Close() }
+	n.agent = a
 	n.await(t, func(*assert.CollectT, *state.InstanceStatus) {})
 }
 
@@ -114,7 +122,8 @@ func (n *systemdNode) watchDevices(t *testing.T) (check func()) {
 		list := filepath.Join("/sys/fs/cgroup/devices", n.instance.Cgroup.Path, "devices.list")
 		return strings.Split(fakenode.Read(t, list), "\n")
 	}
-	before, dir := rules(), "/proc/"+strconv.Itoa(n.instance.MainPID)+"/cwd/"
+	before := rules()
+	dir := "/proc/" + strconv.Itoa(n.instance.MainPID) + "/cwd/"
 	require.NoError(t, os.WriteFile(dir+"watch", nil, 0o600))
 	return func() {
 		require.NoError(t, os.Remove(dir+"watch"))
@@ -128,7 +137,8 @@ func (n *systemdNode) resize(t *testing.T, millicores, bytes int64) {
 	if n.v1 {
 		defer n.watchDevices(t)()
 	}
-	_, err := n.agent.Resize(t.Context(), podInstance, cgroup.Size{CPUMillicores: &millicores, MemoryBytes: &bytes}, resize.Options{Force: true})
+	_, err := n.agent.Resize(t.Context(), podInstance, cgroup.Size{CPUMillicores: &millicores, MemoryBytes: &bytes},
+		resize.Options{Force: true})
 	require.NoError(t, err)
 }
 
@@ -159,7 +169,10 @@ func (n *systemdNode) testGrowth(t *testing.T) {
 	n.await(t, func(c *assert.CollectT, in *state.InstanceStatus) {
 		assert.GreaterOrEqual(c, in.Resources.MemoryInUseBytes, int64(filledBytes))
 		assert.Equal(c, &state.RuntimeSpec{
-			Cgroup: cgroup.ContainerPath(in.Cgroup.Path), CPUMillicores: 1240, MemoryLimitBytes: 384 << 20, DataVolume: in.RuntimeSpec.DataVolume,
+			Cgroup:           cgroup.ContainerPath(in.Cgroup.Path),
+			CPUMillicores:    1240,
+			MemoryLimitBytes: 384 << 20,
+			DataVolume:       in.RuntimeSpec.DataVolume,
 		}, in.RuntimeSpec)
 	})
 	require.True(t, n.agent.Snapshot().Capability("systemd").OK)
@@ -186,7 +199,13 @@ func (n *systemdNode) testPins(t *testing.T) {
 
 // testFaults checks that systemd never records a fault's limit, and that a reload does not end a fault silently.
 func (n *systemdNode) testFaults(t *testing.T) {
-	spec := chaos.Spec{UID: "throttle", Kind: "cpu-throttle", Instance: podInstance, Duration: 10 * time.Minute, Params: map[string]string{"cpu": "0.2"}}
+	spec := chaos.Spec{
+		UID:      "throttle",
+		Kind:     "cpu-throttle",
+		Instance: podInstance,
+		Duration: 10 * time.Minute,
+		Params:   map[string]string{"cpu": "0.2"},
+	}
 	_, _, err := n.agent.StartFault(t.Context(), spec, injector.Options{})
 	require.NoError(t, err)
 	_, err = n.agent.Resize(t.Context(), podInstance, cgroup.Size{MemoryBytes: new(int64(400 << 20))}, resize.Options{})
@@ -205,6 +224,7 @@ func (n *systemdNode) testFaults(t *testing.T) {
 		require.Equal(t, "ended early", ended.Reason)
 		require.Contains(t, ended.Err, "as systemd does at a reload")
 	}
+
 	n.await(t, func(c *assert.CollectT, in *state.InstanceStatus) {
 		require.NotNil(c, in.RuntimeSpec)
 		assert.Empty(c, in.RuntimeSpec.Drift)

@@ -51,7 +51,9 @@ func (r *replayedAgent) restart() {
 	if r.detector != nil {
 		baselines = r.detector.Baselines()
 	}
-	r.Agent, r.detector, r.ooms = a, neighbor.NewDetector(&r.node, baselines), map[string]string{}
+	r.Agent = a
+	r.detector = neighbor.NewDetector(&r.node, baselines)
+	r.ooms = map[string]string{}
 }
 
 // play has the order of Agent.tick, followed by the goroutines that watch its snapshot.

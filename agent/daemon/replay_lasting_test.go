@@ -26,8 +26,9 @@ type extension struct {
 }
 
 const (
-	repeatedSteps          = 3
-	fineSpan, coarseLength = 10 * time.Minute, 5 * time.Minute
+	repeatedSteps = 3
+	fineSpan      = 10 * time.Minute
+	coarseLength  = 5 * time.Minute
 )
 
 func newExtension(h trendbook.History) *extension {

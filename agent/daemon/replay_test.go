@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	recordingsDir, ticksFile = "testdata/recordings", "ticks.json.gz"
+	recordingsDir = "testdata/recordings"
+	ticksFile     = "ticks.json.gz"
 	// replayPatience is how much later than in the recording a decision may come. The scenario would have waited too.
 	replayPatience = 10 * time.Second
 )
@@ -57,7 +58,9 @@ func importCapture(t *testing.T, from, to string) {
 func replayRecording(t *testing.T, dir string) {
 	ticks, err := recording.Read[recording.Tick](filepath.Join(dir, ticksFile))
 	require.NoError(t, err)
-	checks, findings, r := readChecks(t, dir), newTimeline(), &replayedAgent{t: t}
+	checks := readChecks(t, dir)
+	findings := newTimeline()
+	r := &replayedAgent{t: t}
 	for i := range ticks {
 		r.play(&ticks[i])
 		findings.observe(r)
@@ -68,6 +71,7 @@ func replayRecording(t *testing.T, dir string) {
 			}
 		}
 	}
+
 	t.Run("timeline", func(t *testing.T) { findings.compare(t, filepath.Join(dir, timelineFile)) })
 	for _, c := range checks {
 		t.Run(cmp.Or(c.Case, c.Pod, string(c.View)), func(t *testing.T) {
@@ -98,7 +102,8 @@ func readChecks(t *testing.T, dir string) (checks []*replayCheck) {
 	require.NoError(t, err)
 	require.NotEmpty(t, text)
 	for line := range bytes.Lines(text) {
-		c, decoder := &replayCheck{source: string(line)}, json.NewDecoder(bytes.NewReader(line))
+		c := &replayCheck{source: string(line)}
+		decoder := json.NewDecoder(bytes.NewReader(line))
 		decoder.DisallowUnknownFields()
 		require.NoError(t, decoder.Decode(&c.Result), c.source)
 		require.True(t, c.Incident != nil || (c.Shows == "") != (c.Never == ""), "set either shows or never: %s", line)
@@ -147,7 +152,9 @@ func (c *replayCheck) judge(r *replayedAgent, in *state.InstanceStatus) {
 	} else if lines, ok := r.view(c.View, in); ok {
 		text := strings.Join(lines, "\n")
 		matches := c.pattern.MatchString(text)
-		c.seen, c.final, c.holds = heading+text, matches, matches == (c.Shows != "")
+		c.seen = heading + text
+		c.final = matches
+		c.holds = matches == (c.Shows != "")
 	}
 }
 
@@ -162,5 +169,8 @@ func (c *replayCheck) judgeControl(r *replayedAgent, in *state.InstanceStatus, h
 		require.NoError(r.t, err, c.source)
 		warnings = append(warnings, findingLines(expect.Warnings(printedFindings(page)))...)
 	}
-	c.seen, c.holds, c.final = heading+strings.Join(warnings, "\n"), len(warnings) == 0, len(warnings) > 0
+
+	c.seen = heading + strings.Join(warnings, "\n")
+	c.holds = len(warnings) == 0
+	c.final = len(warnings) > 0
 }

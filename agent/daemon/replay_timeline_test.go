@@ -47,6 +47,7 @@ func (l *timeline) observe(r *replayedAgent) {
 	if snap.Time.Sub(l.observed) < trend.Step {
 		return
 	}
+
 	l.observed = snap.Time
 	for i := range snap.Instances {
 		in := &snap.Instances[i]

@@ -29,7 +29,11 @@ var withoutSource = map[string]func(in *state.InstanceStatus){
 // removeStatementProbe keeps the blockers that the server has named.
 func removeStatementProbe(in *state.InstanceStatus) {
 	sessions := in.Sessions
-	in.Statements, in.Operations, in.Gateway, in.PeerTraffic, in.Sessions = nil, nil, nil, state.PeerTraffic{}, nil
+	in.Statements = nil
+	in.Operations = nil
+	in.Gateway = nil
+	in.PeerTraffic = state.PeerTraffic{}
+	in.Sessions = nil
 	if sessions != nil && sessions.Blocking != nil && !sessions.Blocking.Guess {
 		in.Sessions = &state.Sessions{Blocking: sessions.Blocking}
 	}
@@ -39,7 +43,8 @@ func removeStatementProbe(in *state.InstanceStatus) {
 func removeLogin(in *state.InstanceStatus) {
 	if in.Active != nil {
 		declared := *in.Declared
-		declared.Role, in.Declared = in.Active.Role, &declared
+		in.Declared = &declared
+		declared.Role = in.Active.Role
 		removeDigests(in, func(d state.Digest) bool { return slices.Contains(in.Active.Digests, d.ID) })
 	}
 
@@ -59,8 +64,10 @@ func removeDigests(in *state.InstanceStatus, remove func(state.Digest) bool) {
 	if in.Statements == nil {
 		return
 	}
+
 	st := *in.Statements
-	in.Statements, in.Operations = &st, slices.Clone(in.Operations)
+	in.Statements = &st
+	in.Operations = slices.Clone(in.Operations)
 	for _, d := range st.Digests {
 		at := slices.IndexFunc(in.Operations, func(o state.Operation) bool { return o.Name == d.Operation && !o.Error })
 		if at >= 0 && remove(d) {
@@ -78,10 +85,14 @@ func removeTexts(in *state.InstanceStatus) {
 	if in.Statements == nil {
 		return
 	}
+
 	st := *in.Statements
-	st.Digests, st.Templates, st.Running = nil, nil, slices.Clone(st.Running)
+	st.Digests = nil
+	st.Templates = nil
+	st.Running = slices.Clone(st.Running)
 	for i := range st.Running {
-		st.Running[i].Digest, st.Running[i].Text = "", ""
+		st.Running[i].Digest = ""
+		st.Running[i].Text = ""
 	}
 	in.Statements = &st
 }
@@ -100,9 +111,11 @@ func replayCases(t *testing.T, ticks []recording.Tick, cases []*replayCheck, edi
 			at := slices.IndexFunc(cases, func(c *replayCheck) bool { return c.Pod == in.Pod })
 			if at >= 0 && tick.Snapshot.Time.Sub(cases[at].To) <= trend.Step {
 				edit(&in)
-				tick.Snapshot.Instances, shown = append(tick.Snapshot.Instances, in), append(shown, cases[at])
+				tick.Snapshot.Instances = append(tick.Snapshot.Instances, in)
+				shown = append(shown, cases[at])
 			}
 		}
+
 		r.play(&tick)
 		for i, c := range shown {
 			if !tick.Snapshot.Time.Before(c.From) {
@@ -136,6 +149,7 @@ func TestVerdictsOfRecordings(t *testing.T) {
 		if len(cases) == 0 {
 			continue
 		}
+
 		ticks, err := recording.Read[recording.Tick](filepath.Join(dir, ticksFile))
 		require.NoError(t, err)
 		controls := slices.DeleteFunc(slices.Clone(cases), func(c *replayCheck) bool { return !c.isControl() })
@@ -144,12 +158,15 @@ func TestVerdictsOfRecordings(t *testing.T) {
 		for source, remove := range withoutSource {
 			t.Run(scenario.Name()+" without "+source, func(t *testing.T) { requireNeverHealthy(t, ticks, cases, remove) })
 		}
+
 		t.Run(scenario.Name()+" without the node", func(t *testing.T) { requireUnknownAfterLoss(t, ticks, cases) })
 		t.Run(scenario.Name()+" controls", func(t *testing.T) {
 			healthy, total := countHealthyTicks(t, ticks, controls)
-			healthyTicks, controlTicks = healthyTicks+healthy, controlTicks+total
+			healthyTicks = healthyTicks + healthy
+			controlTicks = controlTicks + total
 		})
 	}
+
 	t.Logf("%d incidents; %d of the %d ticks of controls are healthy", incidents, healthyTicks, controlTicks)
 	require.Positive(t, incidents)
 	require.GreaterOrEqual(t, float64(healthyTicks), 0.95*float64(controlTicks))
@@ -162,7 +179,8 @@ func requireNeverHealthy(t *testing.T, ticks []recording.Tick, cases []*replayCh
 	replayCases(t, ticks, cases, remove, func(r *replayedAgent, c *replayCheck, in *state.InstanceStatus) {
 		left := c.To.Sub(r.Snapshot().Time)
 		if left < lastTicks && left >= 0 {
-			verdicts[c.Case+", page"], verdicts[c.Case+", period"] = pageVerdict(r, c, false), pageVerdict(r, c, true)
+			verdicts[c.Case+", page"] = pageVerdict(r, c, false)
+			verdicts[c.Case+", period"] = pageVerdict(r, c, true)
 		}
 		if key := c.Case + ", status"; left >= 0 || verdicts[key].Value == state.VerdictHealthy {
 			verdicts[key] = statusVerdict(in)
@@ -204,6 +222,7 @@ func countHealthyTicks(t *testing.T, ticks []recording.Tick, controls []*replayC
 		if r.Snapshot().Time.After(c.To) {
 			return
 		}
+
 		v := statusVerdict(in)
 		require.NotEqual(t, state.VerdictProblem, v.Value, "%s: %s", c.Case, v.Reason)
 		if c.Case == silentPool {
@@ -212,6 +231,7 @@ func countHealthyTicks(t *testing.T, ticks []recording.Tick, controls []*replayC
 			}
 			return
 		}
+
 		total++
 		if v.Value == state.VerdictHealthy {
 			healthy++

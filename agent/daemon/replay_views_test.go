@@ -27,6 +27,7 @@ func (r *replayedAgent) view(v expect.View, in *state.InstanceStatus) (lines []s
 		all, _ := r.detector.Findings(in.PodUID) // a cap starts before the next snapshot shows it
 		return neighborLines(all), r.current.Step != nil
 	}
+
 	r.t.Fatalf("unknown view %q: see package expect", v)
 	return nil, false
 }
@@ -62,11 +63,13 @@ func alertLines(d *state.Diagnosis) (lines []string) {
 	if d == nil {
 		return nil
 	}
+
 	for _, f := range d.Findings {
 		if f.Until.IsZero() {
 			lines = append(lines, f.Severity+" "+f.Kind)
 		}
 	}
+
 	for _, kind := range d.Silenced {
 		lines = append(lines, state.Silenced+" "+kind)
 	}
@@ -77,6 +80,7 @@ func sizeLines(in *state.InstanceStatus) []string {
 	if in.Autoscale == nil {
 		return nil
 	}
+
 	line := func(resource string, d state.Demand, size int64) string {
 		direction := "keep"
 		if d.Wanted > size {
@@ -104,6 +108,7 @@ func neighborLines(all []state.NoisyNeighbor) (lines []string) {
 		default:
 			lines = append(lines, "named"+subject)
 		}
+
 		if n.Capped {
 			lines = append(lines, "capped"+subject)
 		}

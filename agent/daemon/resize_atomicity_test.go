@@ -64,6 +64,7 @@ func (b *besieged) Write(fd int, file, value string) error {
 	if !b.after {
 		act()
 	}
+
 	err := fakecgroup.Write(fd, file, value)
 	if b.after {
 		act()
@@ -83,7 +84,8 @@ func TestResizeIsAtomic(t *testing.T) {
 		draw := func(name string, least, most int64) int64 { return rapid.Int64Range(least, most).Draw(rt, name) }
 		size := func(name string) (s cgroup.Size, l limits) {
 			s = cgroup.Size{CPUMillicores: new(100 * draw(name+" CPU", 1, 40)), MemoryBytes: new(draw(name+" memory", 464, 4096) << 20)}
-			cpu, memory := fmt.Sprint(*s.CPUMillicores*100)+" 100000", fmt.Sprint(*s.MemoryBytes)
+			cpu := fmt.Sprint(*s.CPUMillicores*100) + " 100000"
+			memory := fmt.Sprint(*s.MemoryBytes)
 			return s, limits{cpu, memory, cpu, memory}
 		}
 		var to cgroup.Size
@@ -93,12 +95,16 @@ func TestResizeIsAtomic(t *testing.T) {
 		b.set(b.old)
 		fakenode.Write(t, b.Root+"/cgroup/db/orders/memory.current", b.old[1]+"\n")
 		fakenode.Write(t, b.Root+"/cgroup/db/memory.current", b.old[1]+"\n")
-		b.writes, b.dies, b.rewrite, b.after = 0, int(draw("dies", 0, 6)), int(draw("rewrite", 0, 6)), rapid.Bool().Draw(rt, "after")
+		b.writes = 0
+		b.dies = int(draw("dies", 0, 6))
+		b.rewrite = int(draw("rewrite", 0, 6))
+		b.after = rapid.Bool().Draw(rt, "after")
 
 		a := b.agent(t)
 		defer func() { a.Close() }()
 		var err error
-		died, ended := true, make(chan struct{})
+		died := true
+		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
 			_, err = a.Resize(t.Context(), "orders", to, resize.Options{Raw: true})
@@ -109,7 +115,8 @@ func TestResizeIsAtomic(t *testing.T) {
 		switch {
 		case died:
 			require.NoError(rt, a.journal.Close())
-			b.dies, b.rewrite = 0, 0
+			b.dies = 0
+			b.rewrite = 0
 			a = b.agent(t)
 		case err != nil:
 			require.True(rt, disturbed, "%v", err)
@@ -145,7 +152,8 @@ func TestVersion1ResizeIsAtomicAcrossCrashes(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r.swap = rapid.Int64Range(-1, 100).Draw(rt, "MiB of swap") << 20
 		set := func(name string) (cgroup.Size, map[string]string) {
-			cpu, memory := rapid.Int64Range(100, 4000).Draw(rt, name+" CPU"), rapid.Int64Range(464, 4096).Draw(rt, name+" MiB")<<20
+			cpu := rapid.Int64Range(100, 4000).Draw(rt, name+" CPU")
+			memory := rapid.Int64Range(464, 4096).Draw(rt, name+" MiB") << 20
 			for _, dir := range []string{"db", "db/orders"} {
 				r.set(dir, "cpu", 100*cpu)
 				r.set(dir, "memory", memory)

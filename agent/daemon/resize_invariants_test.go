@@ -55,6 +55,7 @@ func newRuled(t *testing.T, version int) *ruled {
 		r.set("", "cpu", noLimit)
 		r.set("", "memory", noLimit)
 	}
+
 	r.Files.Write = r.Write
 	r.a = r.agent(t)
 	return r
@@ -85,6 +86,7 @@ func (r *ruled) set(dir, resource string, limit int64) {
 	if r.version == 2 && resource == "cpu" {
 		line += " 100000"
 	}
+
 	fakenode.Write(r.t, r.file(dir, resource), line+"\n")
 	if r.version == 1 && resource == "memory" {
 		both := int64(noLimit)
@@ -106,9 +108,11 @@ func (r *ruled) read(path string) int64 {
 // uses sets what the container has in use, and what is charged to it with its page cache.
 func (r *ruled) uses(used, charged int64) {
 	for _, dir := range []string{"db", "db/orders"} {
-		current, stat := dir+"/memory.current", dir+"/memory.stat"
+		current := dir + "/memory.current"
+		stat := dir + "/memory.stat"
 		if r.version == 1 {
-			current, stat = "memory/"+dir+"/memory.usage_in_bytes", "memory/"+dir+"/memory.stat"
+			current = "memory/" + dir + "/memory.usage_in_bytes"
+			stat = "memory/" + dir + "/memory.stat"
 		}
 		fakenode.Write(r.t, filepath.Join(r.Root, "cgroup", current), fmt.Sprintln(charged))
 		fakenode.Write(r.t, filepath.Join(r.Root, "cgroup", stat), fmt.Sprintf("anon %d\nrss 1\ntotal_rss %d\ntotal_shmem 0\n", used, used))
@@ -120,7 +124,8 @@ func (r *ruled) uses(used, charged int64) {
 func (r *ruled) Write(fd int, file, value string) error {
 	path, err := os.Readlink(fmt.Sprintf("/proc/self/fd/%d", fd))
 	require.NoError(r.t, err)
-	was, is := r.read(path), fakenode.LimitOf(value)
+	was := r.read(path)
+	is := fakenode.LimitOf(value)
 	r.writes++
 	breaks := func(rule string) {
 		r.broken = append(r.broken, fmt.Sprintf("%s: %s from %d to %d", rule, path, was, is))
@@ -148,7 +153,8 @@ func (r *ruled) others() map[string]string {
 	all := r.Content(r.t)
 	for path := range all {
 		switch filepath.Base(path) {
-		case "cpu.max", "cpu.cfs_quota_us", "memory.max", "memory.limit_in_bytes", "memory.memsw.limit_in_bytes", "memory.current", "memory.usage_in_bytes":
+		case "cpu.max", "cpu.cfs_quota_us", "memory.max", "memory.limit_in_bytes", "memory.memsw.limit_in_bytes", "memory.current",
+			"memory.usage_in_bytes":
 			all[path] = ""
 		}
 	}
@@ -168,12 +174,14 @@ func TestNoWriteOfAResizeBreaksARule(t *testing.T) {
 		r.swap = draw("MiB of swap", -1, 100) << 20
 		had := []int64{100 * draw("old CPU", 10, 4000), charged + draw("MiB to spare", 0, 2000)<<20}
 		ask := []int64{100 * draw("new CPU", 10, 4000), draw("new MiB", 64, 8000) << 20}
-		want, asks := cgroup.Size{CPUMillicores: new(ask[0] / 100), MemoryBytes: &ask[1]}, draw("asks for", 1, 3)
+		want := cgroup.Size{CPUMillicores: new(ask[0] / 100), MemoryBytes: &ask[1]}
+		asks := draw("asks for", 1, 3)
 		for i, resource := range []string{"cpu", "memory"} {
 			pod := had[i] + draw("for others", 0, 1)*(100<<20)
 			switch draw("limits of the "+resource, 0, 3) {
 			case 0:
-				had[i], pod = noLimit, noLimit
+				had[i] = noLimit
+				pod = noLimit
 			case 1:
 				had[i] = noLimit
 			}
@@ -191,9 +199,12 @@ func TestNoWriteOfAResizeBreaksARule(t *testing.T) {
 		}
 		before := r.others()
 		r.a.tick(t.Context())
-		r.writes, r.lowered, r.broken = 0, false, nil
+		r.writes = 0
+		r.lowered = false
+		r.broken = nil
 
-		dry, low := rapid.Bool().Draw(rt, "dry run"), ask[1] < had[1] && ask[1] < r.floor
+		dry := rapid.Bool().Draw(rt, "dry run")
+		low := ask[1] < had[1] && ask[1] < r.floor
 		_, err := r.a.Resize(t.Context(), "orders", want, resize.Options{Raw: true, DryRun: dry})
 		if low {
 			require.ErrorIs(rt, err, reject.ErrRefused)
@@ -223,19 +234,24 @@ func TestRequestsThatAreOutOfDateResizeNothing(t *testing.T) {
 		go a.snapshots.Run(t.Context(), time.Hour, func(context.Context) {}) // each request waits for a refresh
 		return a
 	}
-	a, highest := start(), int64(1)
+	a := start()
+	highest := int64(1)
 	rapid.Check(t, func(rt *rapid.T) {
 		if rapid.IntRange(0, 4).Draw(rt, "restart") == 0 {
 			a.Close()
 			a = start()
 		}
+
 		epoch := max(1, highest+rapid.Int64Range(-2, 2).Draw(rt, "epoch"))
 		pod := rapid.SampledFrom([]string{"", "now", "before"}).Draw(rt, "pod")
 		size := rapid.Int64Range(464, 4096).Draw(rt, "MiB") << 20
 		before, err := os.ReadFile(limit)
 		require.NoError(rt, err)
 		_, err = rpc.ControllerServer{NewServer(a, a.log)}.Apply(t.Context(), &agentpb.ApplyRequest{
-			Epoch: uint64(epoch), Instance: "orders", PodUid: pod, Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: &size}},
+			Epoch:    uint64(epoch),
+			Instance: "orders",
+			PodUid:   pod,
+			Desired:  &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: &size}},
 		})
 		now, rerr := os.ReadFile(limit)
 		require.NoError(rt, rerr)

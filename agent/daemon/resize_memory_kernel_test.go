@@ -65,11 +65,19 @@ func fitted(t *testing.T) (*Agent, *dbserver.Server, *state.Instance) {
 	require.NoError(t, syscall.Stat(fittedDir, &st))
 	f := &fixture{}
 	f.Result.Instances = []state.Instance{{
-		ID: "/fitted", Name: "fitted", Engine: state.MariaDB, Source: "standalone", MainPID: s.PID, PIDs: []int{s.PID}, Ports: []uint16{uint16(s.Port)},
-		Cgroup: state.Cgroup{Version: 2, Path: "/fitted", ID: st.Ino},
+		ID:      "/fitted",
+		Name:    "fitted",
+		Engine:  state.MariaDB,
+		Source:  "standalone",
+		MainPID: s.PID,
+		PIDs:    []int{s.PID},
+		Ports:   []uint16{uint16(s.Port)},
+		Cgroup:  state.Cgroup{Version: 2, Path: "/fitted", ID: st.Ino},
 	}}
 	cfg := Default()
-	cfg.NodeName, cfg.Probe, cfg.StateDir = "n1", "off", t.TempDir()
+	cfg.NodeName = "n1"
+	cfg.Probe = "off"
+	cfg.StateDir = t.TempDir()
 	cfg.ProbeLogins = filepath.Join(t.TempDir(), "logins")
 	require.NoError(t, os.WriteFile(cfg.ProbeLogins, []byte(`{"/fitted": {"username": "dba", "password": "pass word"}}`), 0o600))
 	a, err := New(cfg, slog.New(slog.DiscardHandler))
@@ -127,7 +135,8 @@ func TestADatabaseWithAFullCacheShrinksAndServes(t *testing.T) {
 
 	t.Run("its cache first, then its limit", func(t *testing.T) {
 		var wg sync.WaitGroup
-		stop, served := make(chan struct{}), 0
+		stop := make(chan struct{})
+		served := 0
 		var failed error
 		wg.Go(func() {
 			for {
@@ -158,7 +167,8 @@ func TestADatabaseWithAFullCacheShrinksAndServes(t *testing.T) {
 	require.NoError(t, s.Stop())
 	s = startFitted(t, s.Port, true)
 	t.Run("started again, it gets that cache back", func(t *testing.T) {
-		in.MainPID, in.PIDs = s.PID, []int{s.PID}
+		in.MainPID = s.PID
+		in.PIDs = []int{s.PID}
 		a.discovery.Invalidate()
 		require.Eventually(t, func() bool {
 			a.tick(t.Context())
@@ -205,7 +215,8 @@ func TestFullCacheUsesThePredictedMemory(t *testing.T) {
 	full := c.Full(before.MemoryInUseBytes, c.Bytes)
 	require.ErrorContains(t, resizeMemory(t, a, full), "the server's cache can grow to 256Mi")
 
-	_, err = s.Query(t.Context(), "INSERT INTO big.t SELECT seq, REPEAT('x', 7500) FROM big.seq_20001_to_40000; SELECT SUM(LENGTH(pad)) FROM big.t")
+	_, err = s.Query(t.Context(),
+		"INSERT INTO big.t SELECT seq, REPEAT('x', 7500) FROM big.seq_20001_to_40000; SELECT SUM(LENGTH(pad)) FROM big.t")
 	require.NoError(t, err)
 	after, err := g.Stat()
 	require.NoError(t, err)
@@ -230,6 +241,7 @@ func TestPageCacheIsTakenBackAheadOfALimit(t *testing.T) {
 		require.NoError(t, err)
 		done = f.Done
 	}
+
 	high, err := os.ReadFile(filepath.Join(fittedDir, "memory.high")) // which does it before Linux 5.19
 	require.NoError(t, err)
 	require.Equal(t, "max\n", string(high))

@@ -27,7 +27,8 @@ func TestResizesAreCountedByHowTheyEnd(t *testing.T) {
 		c := newCarried(t)
 		ask := func(r *agentpb.ApplyRequest, millicores int64, inSteps bool) {
 			size := &agentpb.Size{CpuMillicores: &millicores}
-			r.Instance, r.Desired = "orders", &agentpb.ApplyRequest_Size{Size: size}
+			r.Instance = "orders"
+			r.Desired = &agentpb.ApplyRequest_Size{Size: size}
 			if inSteps {
 				r.Desired = &agentpb.ApplyRequest_Resize{Resize: &agentpb.Resize{Size: size}}
 			}
@@ -46,7 +47,10 @@ func TestResizesAreCountedByHowTheyEnd(t *testing.T) {
 		ask(&agentpb.ApplyRequest{}, 100000, true)
 		gone, leave := context.WithCancel(t.Context())
 		leave()
-		_, err := NewServer(c.a, c.a.log).Apply(gone, &agentpb.ApplyRequest{Instance: "orders", Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{CpuMillicores: new(int64(600))}}})
+		_, err := NewServer(c.a, c.a.log).Apply(gone, &agentpb.ApplyRequest{
+			Instance: "orders",
+			Desired:  &agentpb.ApplyRequest_Size{Size: &agentpb.Size{CpuMillicores: new(int64(600))}},
+		})
 		require.ErrorContains(t, err, "canceled the request")
 		require.EqualValues(t, 1, ended("Refused", "later"))
 		require.EqualValues(t, 2, ended("Verified", ""))
@@ -57,7 +61,8 @@ func TestResizesAreCountedByHowTheyEnd(t *testing.T) {
 		ask(&agentpb.ApplyRequest{}, 320, true)
 		c.look()
 		c.a.tick(t.Context())
-		require.Equal(t, []state.Resize{{Instance: "/db/orders", Phase: "Soaking", Percent: c.last().Percent}}, c.a.Snapshot().Resizes.UnderWay)
+		require.Equal(t, []state.Resize{{Instance: "/db/orders", Phase: "Soaking", Percent: c.last().Percent}},
+			c.a.Snapshot().Resizes.UnderWay)
 		ask(&agentpb.ApplyRequest{}, 600, false)
 		require.EqualValues(t, 1, ended("Refused", "not_allowed"))
 		c.carry()
@@ -74,10 +79,13 @@ func TestResizesAreAskedForByTheirLimits(t *testing.T) {
 		c := newCarried(t)
 		s := NewServer(c.a, c.a.log)
 		ask := func(d *agentpb.Resize) (*agentpb.ApplyReply, error) {
-			return s.Execute(t.Context(), &agentpb.ApplyRequest{Uid: "r1", Instance: "orders", Desired: &agentpb.ApplyRequest_Resize{Resize: d}})
+			return s.Execute(t.Context(),
+				&agentpb.ApplyRequest{Uid: "r1", Instance: "orders", Desired: &agentpb.ApplyRequest_Resize{Resize: d}})
 		}
 		size := &agentpb.Size{CpuMillicores: new(int64(400))}
-		for _, d := range []*agentpb.Resize{{}, {Size: size, Soak: durationpb.New(time.Minute)}, {Size: size, Limits: []*agentpb.GuardLimit{{MaxP99: "1s"}}}} {
+		for _, d := range []*agentpb.Resize{
+			{}, {Size: size, Soak: durationpb.New(time.Minute)}, {Size: size, Limits: []*agentpb.GuardLimit{{MaxP99: "1s"}}},
+		} {
 			_, err := ask(d)
 			require.ErrorIs(t, err, reject.ErrInvalid)
 		}
@@ -86,7 +94,12 @@ func TestResizesAreAskedForByTheirLimits(t *testing.T) {
 		require.Nil(t, reply.Resizing, "there is nothing to watch")
 		require.EqualValues(t, 800, reply.GetResources().GetCpuMillicores())
 
-		reply, err = ask(&agentpb.Resize{Size: size, AtOnce: true, Soak: durationpb.New(time.Minute), Limits: []*agentpb.GuardLimit{{MaxThrottled: "20%", For: "30s"}}})
+		reply, err = ask(&agentpb.Resize{
+			Size:   size,
+			AtOnce: true,
+			Soak:   durationpb.New(time.Minute),
+			Limits: []*agentpb.GuardLimit{{MaxThrottled: "20%", For: "30s"}},
+		})
 		require.NoError(t, err)
 		require.Equal(t, "Resizing", reply.GetResizing().GetState())
 		c.look()
@@ -118,7 +131,8 @@ func newCarried(t *testing.T) *carried {
 	f := newFixture(t)
 	f.AddInstance(t, "/db/orders", "orders")
 	c := &carried{t: t, limit: filepath.Join(f.Root, "cgroup/db/orders/cpu.max")}
-	f.Files.Write, f.history = fakecgroup.Write, c
+	f.Files.Write = fakecgroup.Write
+	f.history = c
 	c.a = f.agent(t)
 	return c
 }
@@ -131,7 +145,10 @@ func (c *carried) Measured(_ string, since, until time.Time) (steps []measure.Me
 		throttled = 0.4
 	}
 	for at := since; !at.Add(10 * time.Second).After(until); at = at.Add(10 * time.Second) {
-		steps = append(steps, measure.Measured{Start: at, Step: measure.Step{Seconds: 10, Figures: measure.Figures{measure.Waiting + "throttled": throttled}}})
+		steps = append(steps, measure.Measured{
+			Start: at,
+			Step:  measure.Step{Seconds: 10, Figures: measure.Figures{measure.Waiting + "throttled": throttled}},
+		})
 	}
 	return steps
 }
@@ -155,7 +172,8 @@ func (c *carried) carry() *resize.Operation {
 
 func TestUninstallIsRejectedDuringAResize(t *testing.T) {
 	c := newCarried(t)
-	_, _, err := c.a.resizes.Start(t.Context(), "r1", "orders", resize.Spec{Size: cgroup.Size{CPUMillicores: new(int64(250))}}, resize.Options{})
+	_, _, err := c.a.resizes.Start(t.Context(), "r1", "orders", resize.Spec{Size: cgroup.Size{CPUMillicores: new(int64(250))}},
+		resize.Options{})
 	require.NoError(t, err)
 	require.ErrorContains(t, c.a.undoAll(t.Context(), io.Discard), `the resize of "/db/orders" is still in progress`)
 }

@@ -18,7 +18,8 @@ import (
 
 func TestAnAdministratorMayPutBackAFormerLimit(t *testing.T) {
 	in := inhabited(t)
-	in.Source, in.Declared = "standalone", nil
+	in.Source = "standalone"
+	in.Declared = nil
 	a := runHolder(t, in)
 	require.Eventually(t, func() bool { return a.Snapshot() != nil }, 45*time.Second, 50*time.Millisecond)
 	_, err := a.Resize(t.Context(), in.ID, cgroup.Size{CPUMillicores: new(int64(500))}, resize.Options{})
@@ -28,6 +29,7 @@ func TestAnAdministratorMayPutBackAFormerLimit(t *testing.T) {
 		require.True(t, time.Now().Before(end), "nobody notices who writes")
 		shellWrites(t, "cpu.max", "50000 100000")
 	}
+
 	shellWrites(t, "cpu.max", "max 100000")
 	time.Sleep(10 * a.cfg.Tick)
 	b, err := os.ReadFile(filepath.Join(heldDir, "cpu.max"))
@@ -37,7 +39,8 @@ func TestAnAdministratorMayPutBackAFormerLimit(t *testing.T) {
 
 func TestRevertRestoresUnlimited(t *testing.T) {
 	in := inhabited(t)
-	in.Source, in.Declared = "standalone", nil
+	in.Source = "standalone"
+	in.Declared = nil
 	a := runHolder(t, in)
 	require.Eventually(t, func() bool { return a.Snapshot() != nil }, 45*time.Second, 50*time.Millisecond)
 	for _, c := range []struct {

@@ -66,9 +66,18 @@ func TestBusyInstanceKeepsItsMemory(t *testing.T) {
 		begin  func(t *testing.T, f *fixture)
 		says   string
 	}{
-		"Redis saves":               {state.Redis, func(t *testing.T, f *fixture) { f.AddChild(t, "server", "redis-rdb-bgsave 0.0.0.0:6379") }, `a snapshot is being saved (process 4243, "redis-rdb-bgsave 0.0.0.0:6379")`},
-		"Redis loads":               {state.Redis, func(t *testing.T, f *fixture) { f.opens(t, "8", "/data/dump.rdb", "0100000") }, `data is being loaded ("/data/dump.rdb")`},
-		"a title steers a terminal": {state.Redis, func(t *testing.T, f *fixture) { f.AddChild(t, "server", "\x1b[2J"+strings.Repeat("x", 5000)) }, `(process 4243, "\x1b[2J` + strings.Repeat("x", 96) + `")`},
+		"Redis saves": {
+			state.Redis, func(t *testing.T, f *fixture) { f.AddChild(t, "server", "redis-rdb-bgsave 0.0.0.0:6379") },
+			`a snapshot is being saved (process 4243, "redis-rdb-bgsave 0.0.0.0:6379")`,
+		},
+		"Redis loads": {
+			state.Redis, func(t *testing.T, f *fixture) { f.opens(t, "8", "/data/dump.rdb", "0100000") },
+			`data is being loaded ("/data/dump.rdb")`,
+		},
+		"a title steers a terminal": {
+			state.Redis, func(t *testing.T, f *fixture) { f.AddChild(t, "server", "\x1b[2J"+strings.Repeat("x", 5000)) },
+			`(process 4243, "\x1b[2J` + strings.Repeat("x", 96) + `")`,
+		},
 		"a backup is taken": {state.PostgreSQL, func(t *testing.T, f *fixture) {
 			f.AddChild(t, "server", `postgres: walsender backup 10.0.0.7(34110) sending backup "nightly"`)
 		}, "a backup is running (process 4243, server)"},
@@ -79,7 +88,8 @@ func TestBusyInstanceKeepsItsMemory(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
 			in := f.AddInstance(t, "/db/orders", "orders")
-			in.Engine, in.DataDir = c.engine, "/data"
+			in.Engine = c.engine
+			in.DataDir = "/data"
 			fakenode.Write(t, f.Root+"/proc/4242/root/data/postmaster.pid", "1\n/data\n1798045637\n5432\n/tmp\n*\n 23 20\nready   \n")
 			// Only a login shows the cache of Redis. Accepting that risk must not let a busy server shrink.
 			unknownCache := c.engine == state.Redis
@@ -95,11 +105,14 @@ func TestBusyInstanceKeepsItsMemory(t *testing.T) {
 				require.ErrorIs(t, err, reject.ErrLater)
 				require.ErrorContains(t, err, c.says+", so the server might need more than the 400Mi in use")
 			}
-			_, err := a.Fit(t.Context(), "orders", resize.Fit{MemoryBytes: 512 << 20, AcceptUnknownCache: unknownCache}, resize.FitOptions{DryRun: true})
+
+			_, err := a.Fit(t.Context(), "orders", resize.Fit{MemoryBytes: 512 << 20, AcceptUnknownCache: unknownCache},
+				resize.FitOptions{DryRun: true})
 			require.ErrorContains(t, err, c.says)
 			require.Equal(t, before, f.Content(t))
 			size := &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: new(int64(512) << 20)}}
-			_, err = NewServer(a, a.log).Apply(t.Context(), &agentpb.ApplyRequest{Instance: "orders", Desired: size, AcceptUnknownCache: unknownCache})
+			_, err = NewServer(a, a.log).Apply(t.Context(),
+				&agentpb.ApplyRequest{Instance: "orders", Desired: size, AcceptUnknownCache: unknownCache})
 			require.Equal(t, codes.Aborted, status.Code(err), "a controller asks again")
 			require.NoError(t, shrunk(t, a, 2048, resize.Options{DryRun: true}), "more is always possible")
 			require.NoError(t, shrunk(t, a, 512, resize.Options{DryRun: true, Force: true}))
@@ -131,6 +144,7 @@ func TestResizeWaitsAfterAContainerRestart(t *testing.T) {
 		require.ErrorContains(t, err, "was recreated")
 		require.Equal(t, codes.Aborted, status.Code(rpc.StatusOf(err)))
 	}
+
 	_, err := a.Fit(t.Context(), "orders", resize.Fit{MemoryBytes: 1 << 30}, resize.FitOptions{})
 	require.ErrorContains(t, err, "was recreated")
 	require.Equal(t, codes.Aborted, status.Code(rpc.StatusOf(err)))

@@ -42,14 +42,16 @@ func (f *fixture) process(t *testing.T, pid int, group, mounts string) {
 	link("cwd", t.TempDir())
 	link("ns/net", "net:[4026531840]")
 	link("fd/3", "socket:[77]")
-	fakenode.Write(t, filepath.Join(dir, "stat"), fmt.Sprintf("%d (postgres) S 1 1 1 0 -1 0 1 2 3 4 5 6 7 8 20 0 1 0 %d 100 200\n", pid, 1000+pid))
+	fakenode.Write(t, filepath.Join(dir, "stat"),
+		fmt.Sprintf("%d (postgres) S 1 1 1 0 -1 0 1 2 3 4 5 6 7 8 20 0 1 0 %d 100 200\n", pid, 1000+pid))
 	fakenode.Write(t, filepath.Join(dir, "cmdline"), "postgres\x00")
 	fakenode.Write(t, filepath.Join(dir, "status"), "Name:\tpostgres\nFDSize:\t64\n")
 	fakenode.Write(t, filepath.Join(dir, "cgroup"), "0::"+group+"\n")
 	fakenode.Write(t, filepath.Join(dir, "mountinfo"), mounts)
 	tcp := "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
 	fakenode.Write(t, filepath.Join(dir, "net/tcp6"), tcp)
-	fakenode.Write(t, filepath.Join(dir, "net/tcp"), tcp+"   0: 0100007F:1538 00000000:0000 0A 00000000:00000000 00:00000000 00000000   999        0 77 1 0 100 0 0 10 0\n")
+	fakenode.Write(t, filepath.Join(dir, "net/tcp"),
+		tcp+"   0: 0100007F:1538 00000000:0000 0A 00000000:00000000 00:00000000 00000000   999        0 77 1 0 100 0 0 10 0\n")
 	fakenode.Write(t, filepath.Join(dir, "net/unix"), "Num       RefCount Protocol Flags    Type St Inode Path\n")
 	f.AddInstance(t, group, "ignored")
 	fakenode.Write(t, filepath.Join(f.Root, "cgroup", group, "cgroup.procs"), fmt.Sprintln(pid))
@@ -62,12 +64,18 @@ func TestARestartWithNoAPIServerChangesNothing(t *testing.T) {
 	fakenode.Write(t, filepath.Join(f.Root, "kubeconfig"), nowhere)
 	require.NoError(t, os.MkdirAll(filepath.Join(f.Root, "proc/1/ns"), 0o755))
 	require.NoError(t, os.Symlink("net:[4026531840]", filepath.Join(f.Root, "proc/1/ns/net")))
-	f.process(t, 100, containerPath(1), "1 0 8:1 /var/lib/kubelet/pods/"+fakenode.PodUID+"/containers/db/5f1a /dev/termination-log rw - ext4 /dev/sda1 rw\n")
+	f.process(t, 100, containerPath(1),
+		"1 0 8:1 /var/lib/kubelet/pods/"+fakenode.PodUID+"/containers/db/5f1a /dev/termination-log rw - ext4 /dev/sda1 rw\n")
 	agent := func() *Agent {
 		cfg := Default()
-		cfg.NodeName, cfg.Probe, cfg.Kubernetes, cfg.Kubeconfig = "n1", "off", true, filepath.Join(f.Root, "kubeconfig")
+		cfg.NodeName = "n1"
+		cfg.Probe = "off"
+		cfg.Kubernetes = true
+		cfg.Kubeconfig = filepath.Join(f.Root, "kubeconfig")
 		cfg.StateDir = filepath.Join(f.Root, "state")
-		cfg.ProcRoot, cfg.SysRoot, cfg.CgroupRoot = filepath.Join(f.Root, "proc"), filepath.Join(f.Root, "sys"), filepath.Join(f.Root, "cgroup")
+		cfg.ProcRoot = filepath.Join(f.Root, "proc")
+		cfg.SysRoot = filepath.Join(f.Root, "sys")
+		cfg.CgroupRoot = filepath.Join(f.Root, "cgroup")
 		a, err := New(cfg, slog.New(slog.DiscardHandler))
 		require.NoError(t, err)
 		t.Cleanup(a.Close)
@@ -122,14 +130,21 @@ func TestPodsAreFoundBelowTheCgroupRootOfTheirKubelet(t *testing.T) {
 		fakenode.Write(t, filepath.Join(f.Root, "kubeconfig"), nowhere)
 		require.NoError(t, os.MkdirAll(filepath.Join(f.Root, "proc/1/ns"), 0o755))
 		require.NoError(t, os.Symlink("net:[4026531840]", filepath.Join(f.Root, "proc/1/ns/net")))
-		f.process(t, 100, root+containerPath(1), "1 0 8:1 /var/lib/kubelet/pods/"+fakenode.PodUID+"/containers/db/5f1a /dev/termination-log rw - ext4 /dev/sda1 rw\n")
+		f.process(t, 100, root+containerPath(1),
+			"1 0 8:1 /var/lib/kubelet/pods/"+fakenode.PodUID+"/containers/db/5f1a /dev/termination-log rw - ext4 /dev/sda1 rw\n")
 		cfg := Default()
-		cfg.NodeName, cfg.Probe, cfg.Kubernetes, cfg.Kubeconfig = "n1", "off", true, filepath.Join(f.Root, "kubeconfig")
+		cfg.NodeName = "n1"
+		cfg.Probe = "off"
+		cfg.Kubernetes = true
+		cfg.Kubeconfig = filepath.Join(f.Root, "kubeconfig")
 		cfg.StateDir = filepath.Join(f.Root, "state")
-		cfg.ProcRoot, cfg.SysRoot, cfg.CgroupRoot = filepath.Join(f.Root, "proc"), filepath.Join(f.Root, "sys"), filepath.Join(f.Root, "cgroup")
+		cfg.ProcRoot = filepath.Join(f.Root, "proc")
+		cfg.SysRoot = filepath.Join(f.Root, "sys")
+		cfg.CgroupRoot = filepath.Join(f.Root, "cgroup")
 		if root != "/kubelet" {
 			cfg.KubeletCgroupRoot = root
 		}
+
 		a, err := New(cfg, slog.New(slog.DiscardHandler))
 		require.NoError(t, err)
 		t.Cleanup(a.Close)

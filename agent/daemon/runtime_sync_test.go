@@ -30,7 +30,8 @@ func TestCreationTimePlacementDoesNotOverrideALaterPin(t *testing.T) {
 	f := newFixture(t)
 	f.Files.Write = fakecgroup.Write
 	in := f.AddInstance(t, "/db/orders", "orders")
-	in.PodUID, in.Container = "u1", "db"
+	in.PodUID = "u1"
+	in.Container = "db"
 	dir := filepath.Join(f.Root, "cgroup/db/orders")
 	fakenode.Write(t, filepath.Join(dir, "memory.numa_stat"), "anon N0=0 N1=419430400\nshmem N0=0 N1=0\n")
 	a := f.agent(t)
@@ -38,7 +39,8 @@ func TestCreationTimePlacementDoesNotOverrideALaterPin(t *testing.T) {
 	c := cri.Container{PodUID: in.PodUID, Name: in.Container}
 	a.runtime.Keep(map[cri.Container]cri.Place{c: {CPUs: "0-1", Mems: "0"}}, time.Now())
 	require.Eventually(t, func() bool {
-		_, err := r.CreateContainer(t.Context(), &api.CreateContainerRequest{Pod: &api.PodSandbox{Uid: c.PodUID}, Container: &api.Container{Id: "c1", Name: c.Name}})
+		_, err := r.CreateContainer(t.Context(),
+			&api.CreateContainerRequest{Pod: &api.PodSandbox{Uid: c.PodUID}, Container: &api.Container{Id: "c1", Name: c.Name}})
 		require.NoError(t, err)
 		return a.runtime.Born(c)
 	}, fakenode.WaitTimeout, time.Millisecond)
@@ -46,6 +48,7 @@ func TestCreationTimePlacementDoesNotOverrideALaterPin(t *testing.T) {
 		fakenode.Write(t, filepath.Join(dir, "cpuset.cpus"+suffix), "0-1\n")
 		fakenode.Write(t, filepath.Join(dir, "cpuset.mems"+suffix), "0\n")
 	}
+
 	a.tick(t.Context())
 	_, err := a.Place(t.Context(), "orders", "", new(1), placement.Options{})
 	require.NoError(t, err)
@@ -66,7 +69,8 @@ func TestSingleNodeSetsNoRuntimeCpuset(t *testing.T) {
 	fakenode.Write(t, filepath.Join(node, "node0/distance"), "10\n")
 	in := f.AddInstance(t, "/db/orders", "orders")
 	fakenode.Write(t, filepath.Join(f.Root, "cgroup/db/orders/cpuset.mems.effective"), "0\n")
-	in.PodUID, in.Container = "u1", "db"
+	in.PodUID = "u1"
+	in.Container = "db"
 	in.Declared = &state.Declared{Namespace: "db", Pod: "orders", PodUID: "u1", Policy: "db/postgres", NUMA: state.NUMASingleNode}
 	a := f.agent(t)
 	require.Len(t, a.Snapshot().Nodes, 1)
@@ -102,7 +106,8 @@ func TestDockerContainersAreSyncedToo(t *testing.T) {
 	for id, asked := range map[string]int{"containerd://aa": 1, "docker://aa": 1} {
 		in.ContainerID = id
 		n := 0
-		require.NoError(t, a.runtimeSync.Sync(t.Context(), in, false, func(context.Context, string, cri.Place, cri.Limits) error { n++; return nil }))
+		require.NoError(t,
+			a.runtimeSync.Sync(t.Context(), in, false, func(context.Context, string, cri.Place, cri.Limits) error { n++; return nil }))
 		require.Equal(t, asked, n, id)
 	}
 }
@@ -194,6 +199,7 @@ func TestRejectedRuntimeUpdateIsRetried(t *testing.T) {
 				for _, file := range []string{"cgroup.procs", "mooring.keeper/cgroup.procs"} {
 					fakenode.Write(t, filepath.Join(f.Root, "cgroup", file), "")
 				}
+
 				a := f.agent(t)
 				r := f.StartRuntime(t, a.runtime)
 				r.Refuses = errors.New("not now")
@@ -201,6 +207,7 @@ func TestRejectedRuntimeUpdateIsRetried(t *testing.T) {
 					_, _, err := a.StartFault(t.Context(), throttle("f1"), injector.Options{})
 					require.NoError(t, err)
 				}
+
 				_, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(2) << 30)}, resize.Options{})
 				require.NoError(t, err)
 				if faulted {
@@ -208,6 +215,7 @@ func TestRejectedRuntimeUpdateIsRetried(t *testing.T) {
 					require.NoError(t, err)
 					a.runtimeSync.Retry(t.Context(), time.Now())
 				}
+
 				r.Refuses = nil
 				a.runtimeSync.Retry(t.Context(), time.Now())
 				require.Empty(t, r.Memory, "a minute later")
@@ -219,6 +227,7 @@ func TestRejectedRuntimeUpdateIsRetried(t *testing.T) {
 				} else {
 					due = due.Add(2 * writer.RetryInterval)
 				}
+
 				for range 2 {
 					a.runtimeSync.Retry(t.Context(), due)
 				}

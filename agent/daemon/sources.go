@@ -28,6 +28,7 @@ func (b mergedSource) Instances(ctx context.Context) (discovery.Result, error) {
 	if err != nil {
 		return discovery.Result{}, err
 	}
+
 	k8s, err := b.kubernetes.Instances(ctx)
 	if errors.Is(err, discovery.ErrNotSynced) {
 		alone.Unresolved = append(alone.Unresolved, err.Error())
@@ -78,10 +79,12 @@ func openSources(cfg *Config, disk *statedisk.Disk, guest func(pid int) bool) (s
 		processes := collect.KeepIdentities(discovery.NewStandalone(o), disk)
 		return sources{instances: processes, processes: processes}, nil
 	}
+
 	client, err := discovery.NewClient(cfg.Kubeconfig)
 	if err != nil {
 		return sources{}, err
 	}
+
 	k := discovery.NewKubernetes(client.Pods(), cfg.NodeName, o)
 	api := discovery.NewAPIServer(client.REST, cfg.NodeName)
 	processes := collect.KeepIdentities(k.Standalone(), disk)

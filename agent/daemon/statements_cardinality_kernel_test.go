@@ -39,7 +39,8 @@ func TestAFloodOfDistinctTexts(t *testing.T) {
 	l, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	require.NoError(t, err)
 	defer l.Close()
-	log, kept := &fakenode.Log{}, &fakenode.Log{}
+	log := &fakenode.Log{}
+	kept := &fakenode.Log{}
 	cfg := digestsOnly()
 	cfg.Statements.Audit = state.AuditDDL
 	a := withProbe(t, cfg, kept, slog.New(slog.NewTextHandler(log, nil)))
@@ -52,13 +53,15 @@ func TestAFloodOfDistinctTexts(t *testing.T) {
 	ended.Go(func() { a.records.Run(ctx) })
 	defer func() { cancel(); ended.Wait() }()
 
-	before, began := heap(), time.Now()
+	before := heap()
+	began := time.Now()
 	patient, done := context.WithTimeout(t.Context(), 15*time.Minute)
 	defer done()
 	c, err := wire.Open(patient, l, wire.RecvSend)
 	require.NoError(t, err)
 	reply := append(wire.PG('C', "SELECT 1\x00"), wire.PG('Z', "I")...)
-	next, dropped := time.Now(), 0
+	next := time.Now()
+	dropped := 0
 	// A digest takes its count with it if a dominant one displaces it, so the counts are kept here.
 	byID := map[string]uint64{}
 	tick := func() (sum uint64) {
@@ -100,7 +103,8 @@ func TestAFloodOfDistinctTexts(t *testing.T) {
 		byID[state.DigestUnsampled], byID[state.DigestOther], grown>>10, lost, stats)
 	require.Less(t, grown, int64(16<<20))
 	require.LessOrEqual(t, stats.Numbers, 1000)
-	require.GreaterOrEqual(t, lost["budget"]+lost["texts"]+lost["records"]+lost["preempted"], byID[state.DigestUnsampled], "what is unsampled was lost for a reason")
+	require.GreaterOrEqual(t, lost["budget"]+lost["texts"]+lost["records"]+lost["preempted"], byID[state.DigestUnsampled],
+		"what is unsampled was lost for a reason")
 	require.Zero(t, lost["audit"])
 	require.Empty(t, log.String())
 
@@ -136,7 +140,13 @@ func heap() uint64 {
 // withProbe returns an agent that has only the statement components, with the probe attached. The caller closes it.
 func withProbe(t *testing.T, cfg Config, sink io.WriteCloser, log *slog.Logger) *Agent {
 	t.Helper()
-	a := &Agent{cfg: cfg, log: log, host: newHost(&cfg, nil, "now", environment{clock: kernel.BootTime}), probe: monitor.NewProbe(), trends: trendbook.NewBook()}
+	a := &Agent{
+		cfg:    cfg,
+		log:    log,
+		host:   newHost(&cfg, nil, "now", environment{clock: kernel.BootTime}),
+		probe:  monitor.NewProbe(),
+		trends: trendbook.NewBook(),
+	}
 	a.records = monitor.NewRecords(a.probe, "n1", sink, "", log)
 	a.statements = monitor.NewMonitor(a.host, a.probe, a.records, cfg.Statements, log)
 	capabilities := a.probe.Open(t.Context(), cfg.Probe)

@@ -62,7 +62,10 @@ func counted(t *testing.T, a *Agent, n uint64) (named state.Digest, others map[s
 // TestDigestsStayKnownWhenTheAgentIsStartedAgain has clients that never connect anew, as
 // those of a pool.
 func TestDigestsStayKnownWhenTheAgentIsStartedAgain(t *testing.T) {
-	const clients, enough = 10, 200
+	const (
+		clients = 10
+		enough  = 200
+	)
 	dir := t.TempDir()
 	l, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	require.NoError(t, err)
@@ -104,7 +107,8 @@ func TestDigestsStayKnownWhenTheAgentIsStartedAgain(t *testing.T) {
 
 // logIn has a client log in as shopkeeper.
 func logIn(c *wire.Conn) error {
-	greeting := wire.Packet(0, "\x0a8.0.36\x00\x01\x00\x00\x00saltsalt\x00\xff\xf7\x2d\x02\x00\xff\xc7\x15"+strings.Repeat("\x00", 10)+"saltsaltsalt\x00")
+	greeting := wire.Packet(0,
+		"\x0a8.0.36\x00\x01\x00\x00\x00saltsalt\x00\xff\xf7\x2d\x02\x00\xff\xc7\x15"+strings.Repeat("\x00", 10)+"saltsaltsalt\x00")
 	if err := c.Reply(greeting); err != nil {
 		return err
 	}
@@ -134,7 +138,9 @@ func TestUsersStayKnownWhenTheAgentIsStartedAgain(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, logIn(c))
 		}
-		require.NoError(t, c.Ask(wire.Packet(0, "\x03UPDATE account SET owner = 'hunter2'"), wire.Packet(1, "\x00\x01\x00\x02\x00\x00\x00")))
+
+		require.NoError(t,
+			c.Ask(wire.Packet(0, "\x03UPDATE account SET owner = 'hunter2'"), wire.Packet(1, "\x00\x01\x00\x02\x00\x00\x00")))
 		// A server that asks for more has sent all of a reply.
 		require.NoError(t, c.Ask(wire.Packet(0, "\x0e"), wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00")))
 		select {
@@ -143,6 +149,7 @@ func TestUsersStayKnownWhenTheAgentIsStartedAgain(t *testing.T) {
 		case <-patient.Done():
 			require.Fail(t, "no record came", when)
 		}
+
 		cancel()
 		end()
 		left, err := os.ReadFile(filepath.Join(dir, monitor.HandoverFile))
@@ -156,7 +163,8 @@ func TestUsersStayKnownWhenTheAgentIsStartedAgain(t *testing.T) {
 func agentWithProbe(t *testing.T, dir string, port uint16, audit state.Audit) (a *Agent, end func()) {
 	t.Helper()
 	cfg := Default()
-	cfg.StateDir, cfg.Statements.Audit = dir, audit
+	cfg.StateDir = dir
+	cfg.Statements.Audit = audit
 	a = withProbe(t, cfg, nil, slog.New(slog.DiscardHandler))
 	require.NoError(t, a.statements.TakeOver())
 	stop := a.readEvents()

@@ -39,7 +39,8 @@ func TestTLSTextIsSampledOverItsBudget(t *testing.T) {
 	db := dbserver.Postgres(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t),
 		"ssl_max_protocol_version=TLSv1.2", "ssl_ciphers=ECDHE-ECDSA-AES128-SHA") // a CBC cipher needs uprobes
 	cfg := digestsOnly()
-	cfg.Statements.TLSText, cfg.Statements.Audit = true, state.AuditDDL
+	cfg.Statements.TLSText = true
+	cfg.Statements.Audit = state.AuditDDL
 	a := withProbe(t, cfg, nil, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() { require.NoError(t, a.probe.Close()) })
 	// Without the reader, the text stays unknown, and a fast machine reports it more often than its rate allows.
@@ -69,7 +70,8 @@ func TestTLSTextIsSampledOverItsBudget(t *testing.T) {
 	defer stop()
 	pgbench := exec.CommandContext(load, "/usr/lib/postgresql/15/bin/pgbench", "-h", "127.0.0.1", "-p", strconv.Itoa(int(db.Port)),
 		"-U", "postgres", "-n", "-c", "4", "-j", "2", "-T", "600", "-f", "-", "postgres")
-	pgbench.Env, pgbench.Stdin = append(os.Environ(), "PGSSLMODE=require"), strings.NewReader("SELECT 1;\n")
+	pgbench.Env = append(os.Environ(), "PGSSLMODE=require")
+	pgbench.Stdin = strings.NewReader("SELECT 1;\n")
 	began := time.Now()
 	require.NoError(t, pgbench.Start())
 	flooded := make(chan error, 1)

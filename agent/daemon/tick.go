@@ -43,7 +43,8 @@ func (a *Agent) tick(ctx context.Context) {
 		next.PolicyDigest = before.PolicyDigest // the instances do not have the new declarations yet
 	}
 	found := a.discovery.Result()
-	next.UnknownListeners, next.Missing = found.UnknownListeners, found.Missing
+	next.UnknownListeners = found.UnknownListeners
+	next.Missing = found.Missing
 	next.Unresolved = a.pendingNotes()
 	if d := a.fence.Damage(); d != "" {
 		next.Unresolved = append(next.Unresolved, d)
@@ -117,12 +118,14 @@ func (a *Agent) reportKubernetes(next *state.Snapshot) {
 	if a.sources.api == nil {
 		return
 	}
+
 	r := a.sources.api.Reachability()
 	next.LimitsWriter = a.kubelet.LimitsWriter()
 	next.Capabilities = append(next.Capabilities, a.kubelet.Capabilities(a.runtime.Way())...)
 	if next.LimitsWriter == kubelet.WriterAgent {
 		next.Capabilities = append(next.Capabilities, a.writer.Units().Capabilities()...)
 	}
+
 	next.Capabilities = append(next.Capabilities, injector.ControlPlaneCapability(r))
 	next.Collectors = append(next.Collectors,
 		state.Collector{Name: state.CollectorAPIServer, Duration: r.Took, Err: units.OneLine(r.Err)},

@@ -112,11 +112,14 @@ func newEdge(t *testing.T, certified bool) *edge {
 	if certified {
 		e.certify(e.trusted)
 	}
+
 	free, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	e.address = free.Addr().String()
 	require.NoError(t, free.Close())
-	e.agent.cfg.Listen, e.agent.cfg.TLSDir, e.agent.cfg.ControllerName = e.address, e.dir, "mooring-controller"
+	e.agent.cfg.Listen = e.address
+	e.agent.cfg.TLSDir = e.dir
+	e.agent.cfg.ControllerName = "mooring-controller"
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- NewServer(e.agent, slog.New(slog.NewTextHandler(e.log, nil))).ServeTLS(ctx) }()
@@ -175,7 +178,8 @@ func (e *edge) ask(c agentpb.AgentClient) error {
 // logged waits for a line: the peer hears of its refusal first.
 func (e *edge) logged(t *testing.T, text string) {
 	t.Helper()
-	require.Eventually(t, func() bool { return strings.Contains(e.log.String(), text) }, fakenode.WaitTimeout, 5*time.Millisecond, "no %q in\n%s", text, e.log)
+	require.Eventually(t, func() bool { return strings.Contains(e.log.String(), text) }, fakenode.WaitTimeout, 5*time.Millisecond,
+		"no %q in\n%s", text, e.log)
 }
 
 // up waits until the controller is served.
@@ -209,7 +213,10 @@ func TestOnlyTheControllerIsServed(t *testing.T) {
 		client agentpb.AgentClient
 		logged []string
 	}{
-		{"another name under the same authority is not", e.dial(e.trusted, "mooring-agent", valid()), []string{"cn-of-mooring-agent", `does not include the DNS name`, "127.0.0.1"}},
+		{
+			"another name under the same authority is not", e.dial(e.trusted, "mooring-agent", valid()),
+			[]string{"cn-of-mooring-agent", `does not include the DNS name`, "127.0.0.1"},
+		},
 		{"a wildcard is not", e.dial(e.trusted, "*", valid()), nil},
 		{"the right name under another authority is not", e.dial(newAuthority(t, "stranger"), "mooring-controller", valid()), nil},
 		{"an expired certificate is not", e.dial(e.trusted, "mooring-controller", expired()), nil},
@@ -223,6 +230,7 @@ func TestOnlyTheControllerIsServed(t *testing.T) {
 			}
 		})
 	}
+
 	t.Run("and the log is not flooded", func(t *testing.T) {
 		for range 5 {
 			require.Error(t, e.ask(e.dial(e.trusted, "mooring-agent", valid())))
@@ -255,9 +263,11 @@ func TestCertificatesAreReplacedWithoutARestart(t *testing.T) {
 	e := newEdge(t, true)
 	e.up()
 	next := newAuthority(t, "mooring-2")
-	require.Eventually(t, func() bool { return e.ask(e.dial(next, "mooring-controller", valid())) != nil }, fakenode.WaitTimeout, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return e.ask(e.dial(next, "mooring-controller", valid())) != nil }, fakenode.WaitTimeout,
+		10*time.Millisecond)
 	e.certify(e.trusted, next)
-	require.Eventually(t, func() bool { return e.ask(e.dial(next, "mooring-controller", valid())) == nil }, fakenode.WaitTimeout, 50*time.Millisecond)
+	require.Eventually(t, func() bool { return e.ask(e.dial(next, "mooring-controller", valid())) == nil }, fakenode.WaitTimeout,
+		50*time.Millisecond)
 	e.up()
 
 	t.Run("a pair that does not fit together leaves the one before", func(t *testing.T) {
@@ -273,7 +283,8 @@ func TestCertificatesAreReplacedWithoutARestart(t *testing.T) {
 	})
 	t.Run("an authority that is gone is believed no longer", func(t *testing.T) {
 		e.certify(e.trusted)
-		require.Eventually(t, func() bool { return e.ask(e.dial(next, "mooring-controller", valid())) != nil }, fakenode.WaitTimeout, 50*time.Millisecond)
+		require.Eventually(t, func() bool { return e.ask(e.dial(next, "mooring-controller", valid())) != nil }, fakenode.WaitTimeout,
+			50*time.Millisecond)
 		e.up()
 		require.Equal(t, e.own, e.served())
 	})
@@ -290,7 +301,8 @@ func TestTheSnapshotSaysWhenTheCertificateExpires(t *testing.T) {
 	require.WithinDuration(t, time.Now().Add(time.Hour), expires(), time.Minute)
 	cert, key := e.trusted.issue("mooring-agent", validity{-time.Hour, 100 * time.Hour})
 	put(t, e.dir, map[string][]byte{"tls.crt": cert, "tls.key": key})
-	require.Eventually(t, func() bool { return time.Until(expires()) > 99*time.Hour }, fakenode.WaitTimeout, 100*time.Millisecond, "no controller has come since")
+	require.Eventually(t, func() bool { return time.Until(expires()) > 99*time.Hour }, fakenode.WaitTimeout, 100*time.Millisecond,
+		"no controller has come since")
 }
 
 // served is the certificate the agent shows.
@@ -309,7 +321,9 @@ func (e *edge) greet() *tls.Conn {
 	require.NoError(e.t, err)
 	roots := x509.NewCertPool()
 	roots.AddCert(e.trusted.cert)
-	c, err := (&tls.Dialer{Config: &tls.Config{RootCAs: roots, ServerName: "mooring-agent", Certificates: []tls.Certificate{pair}, NextProtos: []string{"h2"}}}).
+	c, err := (&tls.Dialer{
+		Config: &tls.Config{RootCAs: roots, ServerName: "mooring-agent", Certificates: []tls.Certificate{pair}, NextProtos: []string{"h2"}},
+	}).
 		DialContext(e.t.Context(), "tcp", e.address)
 	require.NoError(e.t, err)
 	e.t.Cleanup(func() { _ = c.Close() })
@@ -328,7 +342,8 @@ func TestAnAgentWithoutCertificatesWaitsForThem(t *testing.T) {
 func TestATLSVersionBelowThirteenIsRefused(t *testing.T) {
 	e := newEdge(t, true)
 	e.up()
-	_, err := (&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12}}).DialContext(t.Context(), "tcp", e.address)
+	_, err := (&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12}}).DialContext(t.Context(), "tcp",
+		e.address)
 	require.ErrorContains(t, err, "protocol version")
 }
 

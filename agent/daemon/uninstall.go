@@ -42,7 +42,8 @@ func Uninstall(ctx context.Context, cfg Config, purge bool, log *slog.Logger, w 
 		return errors.Join(fmt.Errorf("an agent is listening on %s: stop it first", cfg.Socket), c.Close())
 	}
 	if _, err := os.Stat(cfg.StateDir); err == nil {
-		cfg.Kubernetes, cfg.Listen = false, ""
+		cfg.Kubernetes = false
+		cfg.Listen = ""
 		a, err := New(cfg, log)
 		if err != nil {
 			return err
@@ -85,7 +86,9 @@ func (a *Agent) checkJournal() error {
 		}
 		return fmt.Errorf("unknown operations might still be active; inspect the node and run uninstall again: %s", a.damage)
 	}
-	return fmt.Errorf("a corrupted journal might list operations that are not rolled back: inspect %s, remove it and run uninstall again", strings.Join(aside, ", "))
+
+	return fmt.Errorf("a corrupted journal might list operations that are not rolled back: inspect %s, remove it and run uninstall again",
+		strings.Join(aside, ", "))
 }
 
 // removeCgroups removes the agent's helper cgroups from the cgroup v2 root, or from the root of each v1
@@ -95,6 +98,7 @@ func removeCgroups(ctx context.Context, root string, w io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("open cgroup file system: %w", err)
 	}
+
 	roots := []string{root}
 	if tree.Mode() != "unified" {
 		roots = nil
@@ -109,6 +113,7 @@ func removeCgroups(ctx context.Context, root string, w io.Writer) error {
 			}
 		}
 	}
+
 	var errs []error
 	for _, r := range roots {
 		for _, name := range []string{"mooring.keeper", "mooring.probe"} {
@@ -188,6 +193,7 @@ func removeState(dir string, purge bool, w io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("list state directory: %w", err)
 	}
+
 	var left []string
 	var errs []error
 	kept := false
@@ -203,7 +209,8 @@ func removeState(dir string, purge bool, w io.Writer) error {
 			errs = append(errs, removeKeepers(path, w))
 		case e.IsDir() && e.Name() == "commands":
 			if err := removeOne(path, w); err != nil {
-				errs = append(errs, fmt.Errorf("a custom command might not be reverted; check its effects, then remove the files in this directory: %w", err))
+				errs = append(errs, fmt.Errorf(
+					"a custom command might not be reverted; check its effects, then remove the files in this directory: %w", err))
 			}
 		case !e.Type().IsRegular() || !isStateFile(e.Name()):
 			left = append(left, path)
@@ -211,6 +218,7 @@ func removeState(dir string, purge bool, w io.Writer) error {
 			errs = append(errs, removeOne(path, w))
 		}
 	}
+
 	errs = append(errs, removeOne(filepath.Join(dir, "lock"), w))
 	if len(left) > 0 {
 		errs = append(errs, fmt.Errorf("the state directory was kept because it contains other files; move them and run uninstall again: %s", strings.Join(left, ", ")))

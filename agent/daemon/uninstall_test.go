@@ -35,9 +35,15 @@ func TestUninstallGivesAPinBackOnlyWhereItIsStillOurs(t *testing.T) {
 		says       string
 	}{
 		"a pin in force gets back the lists before it": {nil, "0-3", "0-1", "cpuset.cpus"},
-		"a list written in other words is the same":    {func(t *testing.T, _ *fixture, cpus, _ string) { fakenode.Write(t, cpus, "2,3\n") }, "0-3", "0-1", "cpuset.cpus"},
-		"a foreign value keeps the cpuset as it is":    {func(t *testing.T, _ *fixture, cpus, _ string) { fakenode.Write(t, cpus, "1-3\n") }, "1-3", "1-1", "skipped, because"},
-		"a foreign value in the second file does too":  {func(t *testing.T, _ *fixture, _, mems string) { fakenode.Write(t, mems, "0\n") }, "2-3", "0", "skipped, because"},
+		"a list written in other words is the same": {
+			func(t *testing.T, _ *fixture, cpus, _ string) { fakenode.Write(t, cpus, "2,3\n") }, "0-3", "0-1", "cpuset.cpus",
+		},
+		"a foreign value keeps the cpuset as it is": {
+			func(t *testing.T, _ *fixture, cpus, _ string) { fakenode.Write(t, cpus, "1-3\n") }, "1-3", "1-1", "skipped, because",
+		},
+		"a foreign value in the second file does too": {
+			func(t *testing.T, _ *fixture, _, mems string) { fakenode.Write(t, mems, "0\n") }, "2-3", "0", "skipped, because",
+		},
 		"a pin whose memory was still to follow is ours": {func(t *testing.T, f *fixture, _, mems string) {
 			pins := fakenode.Read(t, filepath.Join(f.Root, "state", placement.PinsFile))
 			fakenode.Write(t, filepath.Join(f.Root, "state", placement.PinsFile), strings.ReplaceAll(pins, `"old":"0-1"`, `"old":"0-0"`))
@@ -68,6 +74,7 @@ func TestUninstallGivesAPinBackOnlyWhereItIsStillOurs(t *testing.T) {
 			if tt.since != nil {
 				tt.since(t, f, cpus, mems)
 			}
+
 			fakenode.Write(t, filepath.Join(a.cfg.StateDir, resize.SizesFile), "[]")
 			fakenode.Write(t, filepath.Join(a.cfg.StateDir, resize.CachesFile), "{}")
 			fakenode.Write(t, filepath.Join(a.cfg.StateDir, placement.MovesFile), "{}")
@@ -106,6 +113,7 @@ func TestUninstallRefusesAfterADamagedJournalUntilItWasLookedAt(t *testing.T) {
 		require.NotContains(t, err.Error(), "epoch")
 		require.FileExists(t, filepath.Join(a.cfg.StateDir, "lock"))
 	}
+
 	require.NoError(t, os.Remove(aside[0]))
 	_, err := f.uninstall(t, a.cfg)
 	require.NoError(t, err)
@@ -153,10 +161,12 @@ func TestUninstallLeavesRecordsAndNothingElseOfItsOwn(t *testing.T) {
 		_, err := host.LoadState[any]("it", filepath.Join(dir, name))
 		require.ErrorContains(t, err, "is corrupted")
 	}
+
 	records := []string{filepath.Join(dir, "records-2026-01-02T03-04-05.000.jsonl"), filepath.Join(dir, "records.jsonl")}
 	for _, path := range records {
 		fakenode.Write(t, path, "{}\n")
 	}
+
 	out, err := f.uninstall(t, a.cfg)
 	require.NoError(t, err)
 	left, err := filepath.Glob(filepath.Join(dir, "*"))
@@ -166,6 +176,7 @@ func TestUninstallLeavesRecordsAndNothingElseOfItsOwn(t *testing.T) {
 		require.Contains(t, out, "kept "+path)
 		require.NoError(t, os.Remove(path))
 	}
+
 	_, err = f.uninstall(t, a.cfg)
 	require.NoError(t, err)
 	require.NoDirExists(t, dir)

@@ -50,6 +50,7 @@ func TestASlowReaderGetsTheNewestAndNothingIsKeptForIt(t *testing.T) {
 	for range 100 {
 		a.tick(ctx)
 	}
+
 	newest := a.Snapshot().Time
 	// One reply may have been made before the newest snapshot.
 	require.Eventually(t, func() bool { return (<-r.sent).GetTime().AsTime().Equal(newest) }, fakenode.WaitTimeout, time.Millisecond)

@@ -18,12 +18,14 @@ func TestAnInstancesMemoryIsFoundInItsPageTables(t *testing.T) {
 	f.AddInstance(t, "/db/orders", "orders")
 	dir := filepath.Join(f.Root, "cgroup/db/orders")
 	size := os.Getpagesize()
-	fakenode.Write(t, filepath.Join(f.Root, "proc/zoneinfo"), "Node 0, zone Normal\n spanned 99\n start_pfn: 1\nNode 1, zone Normal\n spanned 100\n start_pfn: 100\n")
+	fakenode.Write(t, filepath.Join(f.Root, "proc/zoneinfo"),
+		"Node 0, zone Normal\n spanned 99\n start_pfn: 1\nNode 1, zone Normal\n spanned 100\n start_pfn: 100\n")
 	fakenode.Write(t, filepath.Join(f.Root, "proc/4242/maps"), fmt.Sprintf("0-%x rw-p 0 00:00 0\n", 4*size))
 	var pagemap []byte
 	for _, frame := range []uint64{10, 110, 111, 112} {
 		pagemap = binary.NativeEndian.AppendUint64(pagemap, 1<<63|frame)
 	}
+
 	fakenode.Write(t, filepath.Join(f.Root, "proc/4242/pagemap"), string(pagemap))
 	a := f.agent(t)
 	where := func() *agentpb.WhereReply {

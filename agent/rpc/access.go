@@ -61,7 +61,8 @@ func authorizeMethod(method string) error {
 	if controllerMethods[method] {
 		return nil
 	}
-	return status.Errorf(codes.PermissionDenied, "%s is available only on the node's local socket: run mooringctl on the node", path.Base(method))
+	return status.Errorf(codes.PermissionDenied, "%s is available only on the node's local socket: run mooringctl on the node",
+		path.Base(method))
 }
 
 // admit rejects methods that controllers may not call, and applies the default timeout.

@@ -26,6 +26,7 @@ func TestEveryRPCHasAnAccessRule(t *testing.T) {
 			}
 		}
 	}
+
 	for _, m := range all {
 		require.Contains(t, controllerMethods, m, "say in access.go whether controllers may call it")
 	}
@@ -34,10 +35,11 @@ func TestEveryRPCHasAnAccessRule(t *testing.T) {
 
 func TestControllerRequestsHaveADeadline(t *testing.T) {
 	deadlineOf := func(ctx context.Context) (end time.Time) {
-		_, err := admit(ctx, nil, &grpc.UnaryServerInfo{FullMethod: agentpb.Agent_Apply_FullMethodName}, func(ctx context.Context, _ any) (any, error) {
-			end, _ = ctx.Deadline()
-			return nil, nil
-		})
+		_, err := admit(ctx, nil, &grpc.UnaryServerInfo{FullMethod: agentpb.Agent_Apply_FullMethodName},
+			func(ctx context.Context, _ any) (any, error) {
+				end, _ = ctx.Deadline()
+				return nil, nil
+			})
 		require.NoError(t, err)
 		return end
 	}

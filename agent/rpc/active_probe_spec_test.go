@@ -22,10 +22,17 @@ func TestAProbeIsReadStrictly(t *testing.T) {
 	got, err := probeSpecOf(good())
 	require.NoError(t, err)
 	require.Equal(t, state.ProbeSpec{
-		Secret: "login", Read: time.Second, Write: "replicated", WritePeriod: 10 * time.Second, Database: strings.Repeat("d", 63), TLS: "verify-ca",
+		Secret:      "login",
+		Read:        time.Second,
+		Write:       "replicated",
+		WritePeriod: 10 * time.Second,
+		Database:    strings.Repeat("d", 63),
+		TLS:         "verify-ca",
 	}, got)
 	peer := good()
-	peer.Secret, peer.SocketUser, peer.Tls = "", "mooring", "disable"
+	peer.Secret = ""
+	peer.SocketUser = "mooring"
+	peer.Tls = "disable"
 	got, err = probeSpecOf(peer)
 	require.NoError(t, err)
 	require.Equal(t, "mooring", got.SocketUser)
@@ -36,13 +43,24 @@ func TestAProbeIsReadStrictly(t *testing.T) {
 		spoil func(*agentpb.ActiveProbeSpec)
 		says  string
 	}{
-		"no secret":                      {func(p *agentpb.ActiveProbeSpec) { p.Secret = "" }, "a secret or socketUser is required"},
-		"two logins":                     {func(p *agentpb.ActiveProbeSpec) { p.SocketUser = "a" }, "socketUser cannot be combined with a secret"},
-		"a socket inside TLS":            {func(p *agentpb.ActiveProbeSpec) { p.Secret, p.SocketUser = "", "a" }, "cannot be combined with tls"},
-		"a read period that cannot be":   {func(p *agentpb.ActiveProbeSpec) { p.Read = &durationpb.Duration{Seconds: 1, Nanos: -1} }, "invalid period"},
-		"a write period that cannot be":  {func(p *agentpb.ActiveProbeSpec) { p.WritePeriod = &durationpb.Duration{Seconds: 1 << 62} }, "invalid period"},
-		"a short read period":            {func(p *agentpb.ActiveProbeSpec) { p.Read = durationpb.New(time.Millisecond) }, "read period 1ms"},
-		"a short write period":           {func(p *agentpb.ActiveProbeSpec) { p.WritePeriod = durationpb.New(time.Second) }, "write period 1s"},
+		"no secret":  {func(p *agentpb.ActiveProbeSpec) { p.Secret = "" }, "a secret or socketUser is required"},
+		"two logins": {func(p *agentpb.ActiveProbeSpec) { p.SocketUser = "a" }, "socketUser cannot be combined with a secret"},
+		"a socket inside TLS": {func(p *agentpb.ActiveProbeSpec) {
+			p.Secret = ""
+			p.SocketUser = "a"
+		}, "cannot be combined with tls"},
+		"a read period that cannot be": {
+			func(p *agentpb.ActiveProbeSpec) { p.Read = &durationpb.Duration{Seconds: 1, Nanos: -1} }, "invalid period",
+		},
+		"a write period that cannot be": {
+			func(p *agentpb.ActiveProbeSpec) { p.WritePeriod = &durationpb.Duration{Seconds: 1 << 62} }, "invalid period",
+		},
+		"a short read period": {
+			func(p *agentpb.ActiveProbeSpec) { p.Read = durationpb.New(time.Millisecond) }, "read period 1ms",
+		},
+		"a short write period": {
+			func(p *agentpb.ActiveProbeSpec) { p.WritePeriod = durationpb.New(time.Second) }, "write period 1s",
+		},
 		"writing that is not known":      {func(p *agentpb.ActiveProbeSpec) { p.Write = "often" }, `write "often"`},
 		"TLS that is not known":          {func(p *agentpb.ActiveProbeSpec) { p.Tls = "maybe" }, `tls "maybe"`},
 		"a database of 66 bytes, not 63": {func(p *agentpb.ActiveProbeSpec) { p.Database = strings.Repeat("\u5e93", 22) }, "63 bytes"},

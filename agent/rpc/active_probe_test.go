@@ -12,10 +12,25 @@ import (
 )
 
 func TestProbeResultsAreReported(t *testing.T) {
-	yes, no, lag, bytes, age, at := true, false, time.Second, int64(7), 2*time.Second, time.Date(2026, 11, 21, 7, 0, 0, 0, time.UTC)
+	yes := true
+	no := false
+	lag := time.Second
+	bytes := int64(7)
+	age := 2 * time.Second
+	at := time.Date(2026, 11, 21, 7, 0, 0, 0, time.UTC)
 	r := activeToPB(&state.Active{
-		Up: &yes, Role: "replica", ReadOnly: &yes, Lag: &lag, LagBytes: &bytes, Replicating: &no, HeartbeatAge: &age, Stopped: "s", Note: "n",
-		Probes: []state.ActiveProbe{{Kind: "read", Ended: at, Took: time.Millisecond, Err: "e", Failures: map[string]uint64{"gone": 2}}},
+		Up:           &yes,
+		Role:         "replica",
+		ReadOnly:     &yes,
+		Lag:          &lag,
+		LagBytes:     &bytes,
+		Replicating:  &no,
+		HeartbeatAge: &age,
+		Stopped:      "s",
+		Note:         "n",
+		Probes: []state.ActiveProbe{
+			{Kind: "read", Ended: at, Took: time.Millisecond, Err: "e", Failures: map[string]uint64{"gone": 2}},
+		},
 	})
 	require.True(t, r.GetUp())
 	require.True(t, r.GetReadOnly())
@@ -37,11 +52,25 @@ func TestProbeResultsAreReported(t *testing.T) {
 
 func TestAProbeThatIsWrongIsRefused(t *testing.T) {
 	good := func() *agentpb.ActiveProbeSpec {
-		return &agentpb.ActiveProbeSpec{Secret: "s", Read: durationpb.New(time.Second), Write: "replicated", WritePeriod: durationpb.New(10 * time.Second), Tls: "verify-ca", Database: "d"}
+		return &agentpb.ActiveProbeSpec{
+			Secret:      "s",
+			Read:        durationpb.New(time.Second),
+			Write:       "replicated",
+			WritePeriod: durationpb.New(10 * time.Second),
+			Tls:         "verify-ca",
+			Database:    "d",
+		}
 	}
 	s, err := probeSpecOf(good())
 	require.NoError(t, err)
-	require.Equal(t, state.ProbeSpec{Secret: "s", Read: time.Second, Write: "replicated", WritePeriod: 10 * time.Second, TLS: "verify-ca", Database: "d"}, s)
+	require.Equal(t, state.ProbeSpec{
+		Secret:      "s",
+		Read:        time.Second,
+		Write:       "replicated",
+		WritePeriod: 10 * time.Second,
+		TLS:         "verify-ca",
+		Database:    "d",
+	}, s)
 	none, err := probeSpecOf(nil)
 	require.NoError(t, err)
 	require.Zero(t, none)

@@ -21,7 +21,11 @@ import (
 )
 
 // These limit the size of replies.
-const maxFormerInstances, maxIncidents, storedDigests = 256, 100, 50
+const (
+	maxFormerInstances = 256
+	maxIncidents       = 100
+	storedDigests      = 50
+)
 
 // podRequest selects an instance by its pod.
 type podRequest interface {
@@ -46,6 +50,7 @@ func (a *Components) formerInstances(snap *state.Snapshot) (all []*agentpb.Forme
 	for i := range snap.Instances {
 		running[snap.Instances[i].ID] = true
 	}
+
 	for _, x := range a.Archive.Identities() {
 		if x.Owner.Pod != "" && !running[x.ID] && len(all) < maxFormerInstances {
 			all = append(all, &agentpb.FormerInstance{
@@ -123,6 +128,7 @@ func (a *Components) incidentsReply(ctx context.Context, q history.Query) *agent
 	if err != nil {
 		r.Notes = append(r.Notes, err.Error())
 	}
+
 	switch first := slices.MaxFunc([]time.Time{q.First, q.NotBefore}, time.Time.Compare); {
 	case a.Config.HistoryMiB == 0 || a.Archive.Err() != nil:
 		r.Notes = append(r.Notes, "incidents may be missing: the history on this node's disk is turned off or failing")
@@ -132,12 +138,14 @@ func (a *Components) incidentsReply(ctx context.Context, q history.Query) *agent
 	if q.To.Sub(q.Last) > trend.MaxGap {
 		r.Notes = append(r.Notes, "no server has been seen on this node since "+q.Last.UTC().Format(time.RFC3339))
 	}
+
 	if q.Rules != "" {
 		r.Notes = append(r.Notes, "findings are not recorded while the policy's spec.findings makes them notices or silences them")
 	}
 	if len(all) > maxIncidents {
 		r.Notes = append(r.Notes, fmt.Sprintf("only the %d worst incidents are listed: choose a shorter window", maxIncidents))
 	}
+
 	for _, in := range incidents.Worst(all, maxIncidents) {
 		in.Reword(q.Identity, usesKubectl(ctx))
 		r.Items = append(r.Items, &agentpb.Incident{Finding: in.Message(), Blocking: blockingToPB(in.Blocking)})
@@ -152,21 +160,33 @@ func (a *Components) storedCountersReply(ctx context.Context, q history.Query) (
 	if err != nil || sum.Length == 0 {
 		return nil, reject.Refused(cmp.Or(err, noHistory(q)))
 	}
+
 	before := trend.Sample{ID: q.ID, Name: q.Name, Engine: q.Engine, Statements: sum.Statements, Limits: sum.Limits}
-	before.CPU.Known, before.Fsync.Known = sum.CPU.Known, sum.Fsync.Known
+	before.CPU.Known = sum.CPU.Known
+	before.Fsync.Known = sum.Fsync.Known
 	for w, m := range sum.Waits {
 		before.Waits[w].Known = m.Known
 	}
+
 	after := before
 	after.MainPID = sum.Restarts // a different process shows as a restart
-	after.Total, after.LoadSplit, after.Histogram, after.Unread = sum.Total, sum.LoadSplit, histogramAt(sum.P99), sum.Unread
-	after.Gauges, after.CPU, after.Waits, after.OOMKills = sum.Gauges, sum.CPU, sum.Waits, sum.OOMKills
-	after.Fsync.Count, after.Fsync.Sum, after.Ended = sum.Fsync.Count, sum.Fsync.Sum, sum.Ended()
+	after.Total = sum.Total
+	after.LoadSplit = sum.LoadSplit
+	after.Histogram = histogramAt(sum.P99)
+	after.Unread = sum.Unread
+	after.Gauges = sum.Gauges
+	after.CPU = sum.CPU
+	after.Waits = sum.Waits
+	after.OOMKills = sum.OOMKills
+	after.Fsync.Count = sum.Fsync.Count
+	after.Fsync.Sum = sum.Fsync.Sum
+	after.Ended = sum.Ended()
 	for _, d := range sum.Digests {
 		after.Digests = append(after.Digests, trend.Digest{
 			ID: d.ID, Text: p.Texts[d.ID], Counts: d.Counts, LoadSplit: d.Waits().Scaled(d.Active()), Histogram: histogramAt(d.P99),
 		})
 	}
+
 	for _, t := range sum.Templates {
 		t.Steps = slices.Clone(t.Steps)
 		for i := range t.Steps {
@@ -174,6 +194,7 @@ func (a *Components) storedCountersReply(ctx context.Context, q history.Query) (
 		}
 		after.Templates = append(after.Templates, t)
 	}
+
 	reading := func(s trend.Sample, at time.Time) *agentpb.CountersReply {
 		return &agentpb.CountersReply{Time: timeToPB(at), Instances: []*agentpb.Counters{sampleToPB(s, DefaultTextBytes)}}
 	}

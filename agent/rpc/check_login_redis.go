@@ -23,7 +23,8 @@ func (a *Components) doubtUnsavedAccount(ctx context.Context, in *state.Instance
 		return
 	}
 
-	doubt := fmt.Sprintf("a restart can lose the account: %v; keep an aclfile on a volume, or declare the account in the configuration", err)
+	doubt := fmt.Sprintf(
+		"a restart can lose the account: %v; keep an aclfile on a volume, or declare the account in the configuration", err)
 	for _, f := range features {
 		if f.Name == string(probes.Probe) {
 			f.Unknown = cmp.Or(f.Unknown, sanitizeUTF8(doubt))

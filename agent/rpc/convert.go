@@ -41,15 +41,20 @@ func SnapshotToPB(s *state.Snapshot) *agentpb.StatusReply {
 	for i := range s.Instances {
 		r.Instances = append(r.Instances, InstanceToPB(&s.Instances[i]))
 	}
+
 	for _, f := range s.Faults {
 		r.Faults = append(r.Faults, faultToPB(f))
 	}
+
 	for _, c := range s.Capabilities {
 		r.Capabilities = append(r.Capabilities, &agentpb.Capability{Name: c.Name, Ok: c.OK, Detail: sanitizeUTF8(c.Detail)})
 	}
+
 	for _, c := range s.Collectors {
-		r.Collectors = append(r.Collectors, &agentpb.Collector{Name: c.Name, Duration: durationpb.New(c.Duration), Error: sanitizeUTF8(c.Err)})
+		r.Collectors = append(r.Collectors,
+			&agentpb.Collector{Name: c.Name, Duration: durationpb.New(c.Duration), Error: sanitizeUTF8(c.Err)})
 	}
+
 	for _, n := range s.Nodes {
 		pb := &agentpb.NumaNode{
 			Id: int32(n.ID), Cpus: n.CPUs, TotalBytes: n.TotalBytes, FreeBytes: n.FreeBytes,
@@ -59,8 +64,10 @@ func SnapshotToPB(s *state.Snapshot) *agentpb.StatusReply {
 		for _, d := range n.Distances {
 			pb.Distances = append(pb.Distances, int32(d))
 		}
+
 		for _, p := range n.HugePages {
-			pb.HugePages = append(pb.HugePages, &agentpb.HugePages{PageBytes: p.PageBytes, TotalBytes: p.TotalBytes, FreeBytes: p.FreeBytes})
+			pb.HugePages = append(pb.HugePages,
+				&agentpb.HugePages{PageBytes: p.PageBytes, TotalBytes: p.TotalBytes, FreeBytes: p.FreeBytes})
 		}
 		r.Nodes = append(r.Nodes, pb)
 	}
@@ -82,15 +89,21 @@ func InstanceToPB(s *state.InstanceStatus) *agentpb.Instance {
 	}
 	r.GatewayTexts = s.GatewayTexts != nil
 	if d := s.Declared; d != nil {
-		r.Cluster, r.Role, r.Policy, r.Numa = d.Cluster, d.Role, d.Policy, d.NUMA
+		r.Cluster = d.Cluster
+		r.Role = d.Role
+		r.Policy = d.Policy
+		r.Numa = d.NUMA
 		r.Alerting = alertingToPB(d.Alerting)
 		r.FoldNumberedTables = d.Statements.FoldNumberedTables
-		r.SessionsPolicy, r.FindingRules = d.Sessions.Set, d.FindingRules != ""
+		r.SessionsPolicy = d.Sessions.Set
+		r.FindingRules = d.FindingRules != ""
 		r.InspectionPolicy = d.Inspection != ""
 	}
+
 	for _, p := range s.Ports {
 		r.Ports = append(r.Ports, uint32(p))
 	}
+
 	switch p := s.Placement; {
 	case p == nil:
 	case len(p.Others) > 0:
@@ -102,9 +115,11 @@ func InstanceToPB(s *state.InstanceStatus) *agentpb.Instance {
 	if share, ok := s.LocalShare(); ok {
 		r.LocalShare = &share
 	}
+
 	r.Diagnosis = diagnosisToPB(s.Diagnosis)
 	r.Active = activeToPB(s.Active)
-	r.Autoscale, r.CacheProblem = autoscaleToPB(s.Autoscale), s.CacheProblem
+	r.Autoscale = autoscaleToPB(s.Autoscale)
+	r.CacheProblem = s.CacheProblem
 	r.BackupRunning = s.BackupRunning
 	r.Configured = configuredToPB(s.Configured)
 	statementsToPB(r, s.Statements)
@@ -130,10 +145,19 @@ func runtimeSpecToPB(s *state.RuntimeSpec) *agentpb.RuntimeSpec {
 
 func resourcesToPB(s state.Resources) *agentpb.Resources {
 	r := &agentpb.Resources{
-		CpuMillicores: s.CPUMillicores, CpuBurstMillicores: s.CPUBurstMillicores, CpuUsage: durationpb.New(s.CPUUsage), CpuThrottled: durationpb.New(s.CPUThrottled),
-		MemoryLimitBytes: s.MemoryLimitBytes, MemoryUsageBytes: s.MemoryUsageBytes, MemoryInUseBytes: s.MemoryInUseBytes,
-		OomKills: s.OOMKills, Cpus: s.CPUs, MemoryNodes: s.MemoryNodes, NodeBytes: map[int32]int64{},
-		UsableMillicores: s.UsableMillicores, CacheBytes: s.CacheBytes,
+		CpuMillicores:      s.CPUMillicores,
+		CpuBurstMillicores: s.CPUBurstMillicores,
+		CpuUsage:           durationpb.New(s.CPUUsage),
+		CpuThrottled:       durationpb.New(s.CPUThrottled),
+		MemoryLimitBytes:   s.MemoryLimitBytes,
+		MemoryUsageBytes:   s.MemoryUsageBytes,
+		MemoryInUseBytes:   s.MemoryInUseBytes,
+		OomKills:           s.OOMKills,
+		Cpus:               s.CPUs,
+		MemoryNodes:        s.MemoryNodes,
+		NodeBytes:          map[int32]int64{},
+		UsableMillicores:   s.UsableMillicores,
+		CacheBytes:         s.CacheBytes,
 	}
 	for n, b := range s.NodeBytes {
 		r.NodeBytes[int32(n)] = b
@@ -168,8 +192,17 @@ func declaredOf(p *agentpb.Policy, version string) (declared []state.Declared, u
 // applying only part of a declaration would misconfigure the instance.
 func declarationOf(in *agentpb.Declared, version string) (state.Declared, error) {
 	d := state.Declared{
-		Namespace: in.GetNamespace(), Pod: in.GetPod(), PodUID: in.GetPodUid(), Container: in.GetContainer(),
-		Engine: state.Engine(in.GetEngine()), Cluster: in.GetCluster(), Role: in.GetRole(), Policy: in.GetPolicy(), NUMA: in.GetNuma(), Cores: in.GetCores(), Bursty: in.GetBursty(),
+		Namespace: in.GetNamespace(),
+		Pod:       in.GetPod(),
+		PodUID:    in.GetPodUid(),
+		Container: in.GetContainer(),
+		Engine:    state.Engine(in.GetEngine()),
+		Cluster:   in.GetCluster(),
+		Role:      in.GetRole(),
+		Policy:    in.GetPolicy(),
+		NUMA:      in.GetNuma(),
+		Cores:     in.GetCores(),
+		Bursty:    in.GetBursty(),
 		Alerting:  alertingOf(in.GetAlerting()),
 		Limits:    limitsOf(in.GetLimits()),
 		Autoscale: autoscalePolicyOf(in.GetAutoscale()),
@@ -252,7 +285,12 @@ func outcomeToPB(o *writer.Outcome) *agentpb.ApplyReply {
 	if o == nil {
 		return nil
 	}
-	return &agentpb.ApplyReply{Instance: sanitizeUTF8(o.Instance), Changes: sanitizeAllUTF8(o.Changes), Reasons: sanitizeAllUTF8(o.Reasons), Resources: resourcesToPB(o.Resources)}
+	return &agentpb.ApplyReply{
+		Instance:  sanitizeUTF8(o.Instance),
+		Changes:   sanitizeAllUTF8(o.Changes),
+		Reasons:   sanitizeAllUTF8(o.Reasons),
+		Resources: resourcesToPB(o.Resources),
+	}
 }
 
 func fittingToPB(f *resize.Fitting) *agentpb.ApplyReply {
@@ -284,11 +322,24 @@ func activeToPB(s *state.Active) *agentpb.Active {
 	if s == nil {
 		return nil
 	}
-	r := &agentpb.Active{Up: s.Up, Role: s.Role, ReadOnly: s.ReadOnly, LagBytes: s.LagBytes, Replicating: s.Replicating, Stopped: s.Stopped, Note: s.Note}
-	r.MultiPrimary, r.Copy, r.Votes, r.Voters = s.MultiPrimary, s.Copy, s.Votes, int32(s.Voters)
+
+	r := &agentpb.Active{
+		Up:          s.Up,
+		Role:        s.Role,
+		ReadOnly:    s.ReadOnly,
+		LagBytes:    s.LagBytes,
+		Replicating: s.Replicating,
+		Stopped:     s.Stopped,
+		Note:        s.Note,
+	}
+	r.MultiPrimary = s.MultiPrimary
+	r.Copy = s.Copy
+	r.Votes = s.Votes
+	r.Voters = int32(s.Voters)
 	if x := s.Replication; x != nil {
 		r.Replication = &agentpb.Replication{Upstream: x.Upstream, Group: x.Group}
 	}
+
 	r.Durability = durabilityToPB(s.Durability)
 	if s.Lag != nil {
 		r.Lag = durationpb.New(*s.Lag)
@@ -296,6 +347,7 @@ func activeToPB(s *state.Active) *agentpb.Active {
 	if s.HeartbeatAge != nil {
 		r.HeartbeatAge = durationpb.New(*s.HeartbeatAge)
 	}
+
 	for _, p := range s.Probes {
 		r.Probes = append(r.Probes, &agentpb.ActiveProbe{
 			Kind: p.Kind, Ended: timeToPB(p.Ended), Took: durationpb.New(p.Took), Error: p.Err, Failures: maps.Clone(p.Failures),
@@ -313,6 +365,7 @@ func probeSpecOf(p *agentpb.ActiveProbeSpec) (state.ProbeSpec, error) {
 	if p.Read.CheckValid() != nil || p.WritePeriod != nil && p.WritePeriod.CheckValid() != nil {
 		return state.ProbeSpec{}, errors.New("invalid period")
 	}
+
 	s := state.ProbeSpec{
 		Secret: p.GetSecret(), Read: p.GetRead().AsDuration(), Write: p.GetWrite(), WritePeriod: p.GetWritePeriod().AsDuration(),
 		Database: p.GetDatabase(), TLS: p.GetTls(), SocketUser: p.GetSocketUser(), Plans: p.GetPlans(),
@@ -326,7 +379,12 @@ func lastMoveToPB(m *state.LastMove) *agentpb.LastMove {
 		return nil
 	}
 	return &agentpb.LastMove{
-		To: m.To, Began: timeToPB(m.Began), Ended: timeToPB(m.Ended), Before: timesToPB(m.Before), During: timesToPB(m.During), After: timesToPB(m.After),
+		To:     m.To,
+		Began:  timeToPB(m.Began),
+		Ended:  timeToPB(m.Ended),
+		Before: timesToPB(m.Before),
+		During: timesToPB(m.During),
+		After:  timesToPB(m.After),
 	}
 }
 
@@ -342,7 +400,14 @@ func thresholdsOf(l *agentpb.Lines) *pool.Rules {
 	if l == nil {
 		return nil
 	}
-	return &pool.Rules{Class: l.GetClass(), Overcommit: l.GetCpuOvercommit(), CPU: l.GetCpu(), Memory: l.GetMemory(), From: l.GetNodePool(), Rebalance: l.GetRebalance()}
+	return &pool.Rules{
+		Class:      l.GetClass(),
+		Overcommit: l.GetCpuOvercommit(),
+		CPU:        l.GetCpu(),
+		Memory:     l.GetMemory(),
+		From:       l.GetNodePool(),
+		Rebalance:  l.GetRebalance(),
+	}
 }
 
 // poolToPB returns nil if the node has no capacity thresholds.
@@ -350,17 +415,25 @@ func poolToPB(p *state.Pool) *agentpb.Pool {
 	if p == nil {
 		return nil
 	}
+
 	r := &agentpb.Pool{Class: p.Class, NodePool: p.NodePool, Rebalance: p.Rebalance}
 	for _, s := range p.Places {
 		pb := &agentpb.PoolPlace{
-			Resource: s.Resource, Committed: s.Committed, Capacity: s.Capacity, Blue: s.Blue, Yellow: s.Yellow, Red: s.Red, Level: string(s.Level),
-			Reserved: s.Reserved,
+			Resource:  s.Resource,
+			Committed: s.Committed,
+			Capacity:  s.Capacity,
+			Blue:      s.Blue,
+			Yellow:    s.Yellow,
+			Red:       s.Red,
+			Level:     string(s.Level),
+			Reserved:  s.Reserved,
 		}
 		if s.Node != state.AllNodes {
 			pb.NumaNode = new(int32(s.Node))
 		}
 		r.Places = append(r.Places, pb)
 	}
+
 	for _, m := range p.Moves {
 		r.Moves = append(r.Moves, &agentpb.PoolMove{
 			Instance: sanitizeUTF8(m.Instance), From: int32(m.From), To: int32(m.To), Bytes: m.Bytes,
@@ -369,8 +442,13 @@ func poolToPB(p *state.Pool) *agentpb.Pool {
 	}
 	if m := p.Last; m != nil {
 		r.Last = &agentpb.PoolMoved{
-			Instance: sanitizeUTF8(m.Instance), From: int32(m.From), To: int32(m.To), Began: timeToPB(m.Began), Moving: m.Moving, Error: sanitizeUTF8(m.Err),
-			Clients: lastMoveToPB(m.Clients),
+			Instance: sanitizeUTF8(m.Instance),
+			From:     int32(m.From),
+			To:       int32(m.To),
+			Began:    timeToPB(m.Began),
+			Moving:   m.Moving,
+			Error:    sanitizeUTF8(m.Err),
+			Clients:  lastMoveToPB(m.Clients),
 		}
 	}
 	return r
@@ -379,8 +457,10 @@ func poolToPB(p *state.Pool) *agentpb.Pool {
 func peerTrafficToPB(t state.PeerTraffic) *agentpb.PeerTraffic {
 	r := &agentpb.PeerTraffic{Polled: durationpb.New(t.Polled)}
 	if t.Counted {
-		r.Resets, r.FailedConnects = &t.Resets, &t.FailedConnects
+		r.Resets = &t.Resets
+		r.FailedConnects = &t.FailedConnects
 	}
+
 	for _, p := range t.Peers {
 		peer := &agentpb.Peer{Connections: p.Connections, Retransmissions: p.Retransmissions}
 		if p.Address.IsValid() {

@@ -26,7 +26,16 @@ func TestASnapshotIsPassedOnWhole(t *testing.T) {
 			}},
 			PlacementErr: "no room",
 		}},
-		Faults: []state.Fault{{UID: "f1", Phase: state.FaultEnded, Reason: "lease", LeaseUntil: at, Verified: true, Residue: []string{"cgroup.freeze: was 0, is 1"}}},
+		Faults: []state.Fault{
+			{
+				UID:        "f1",
+				Phase:      state.FaultEnded,
+				Reason:     "lease",
+				LeaseUntil: at,
+				Verified:   true,
+				Residue:    []string{"cgroup.freeze: was 0, is 1"},
+			},
+		},
 	})
 	require.EqualValues(t, 2, r.GetProtocolVersion())
 	require.Equal(t, "d1", r.GetPolicyDigest())
@@ -61,19 +70,29 @@ func TestBytesFromOutsideCannotSpoilAReply(t *testing.T) {
 		"status":   SnapshotToPB(snap),
 		"counters": CountersToPB(snap, "", 100),
 		"record":   told,
-		"page":     PageToPB(explain.Page{ID: bad, Name: bad, Checked: notes, Findings: []explain.Finding{{Title: bad, Evidence: notes, Next: bad}}}),
-		"outcome":  outcomeToPB(&writer.Outcome{Instance: bad, Changes: notes, Reasons: notes}),
+		"page": PageToPB(explain.Page{
+			ID:       bad,
+			Name:     bad,
+			Checked:  notes,
+			Findings: []explain.Finding{{Title: bad, Evidence: notes, Next: bad}},
+		}),
+		"outcome": outcomeToPB(&writer.Outcome{Instance: bad, Changes: notes, Reasons: notes}),
 	} {
 		_, err := proto.Marshal(m)
 		require.NoError(t, err, name)
 	}
+
 	require.Equal(t, "a\uFFFDb", SnapshotToPB(snap).GetInstances()[0].GetDataDir())
 	require.Equal(t, bad, notes[0], "the snapshot is left as it is")
 }
 
 func TestInvalidTimesAreRejected(t *testing.T) {
 	require.NoError(t, checkTimes(&agentpb.FaultSpec{}))
-	require.NoError(t, checkTimes(&agentpb.FaultSpec{Duration: durationpb.New(time.Second), Lease: durationpb.New(time.Second), NotAfter: timestamppb.Now()}))
+	require.NoError(t, checkTimes(&agentpb.FaultSpec{
+		Duration: durationpb.New(time.Second),
+		Lease:    durationpb.New(time.Second),
+		NotAfter: timestamppb.Now(),
+	}))
 	for name, d := range map[string]*agentpb.FaultSpec{
 		"duration": {Duration: &durationpb.Duration{Seconds: 1 << 62}},
 		"lease":    {Lease: &durationpb.Duration{Seconds: 1, Nanos: -1}},

@@ -34,10 +34,12 @@ func (s *Server) Counters(_ context.Context, r *agentpb.CountersRequest) (*agent
 	if err != nil {
 		return nil, err
 	}
+
 	only, err := instanceFilter(snap, r.GetInstance())
 	if err != nil {
 		return nil, err
 	}
+
 	text := int(r.GetTextBytes())
 	if text <= 0 {
 		text = DefaultTextBytes
@@ -51,6 +53,7 @@ func (s *Server) Explain(ctx context.Context, r *agentpb.ExplainRequest) (*agent
 	if err != nil {
 		return nil, err
 	}
+
 	since := explain.DefaultSince
 	if r.Since != nil {
 		since = r.GetSince().AsDuration()
@@ -58,6 +61,7 @@ func (s *Server) Explain(ctx context.Context, r *agentpb.ExplainRequest) (*agent
 	if err := checkSince(since); err != nil {
 		return nil, StatusOf(err)
 	}
+
 	in, findErr := snap.Find(r.GetInstance())
 	x, found := s.Agent.Archive.Find(func(x trendbook.Identity) bool {
 		if in != nil {
@@ -68,6 +72,7 @@ func (s *Server) Explain(ctx context.Context, r *agentpb.ExplainRequest) (*agent
 	if !found || errors.Is(findErr, state.ErrAmbiguous) {
 		return nil, StatusOf(reject.Invalid(cmp.Or(findErr, trendbook.ErrUnknown)))
 	}
+
 	now := time.Now()
 	q := history.Query{Identity: x, From: now.Add(-since), To: now}
 	page, _, err := s.Agent.ExplainPeriod(ctx, q, explain.Page.WithNeighbors)
@@ -125,18 +130,39 @@ func (a *Components) liveCountersReply(snap *state.Snapshot, in *state.InstanceS
 
 func sampleToPB(s trend.Sample, text int) *agentpb.Counters {
 	r := &agentpb.Counters{
-		Id: sanitizeUTF8(s.ID), Name: sanitizeUTF8(s.Name), Engine: s.Engine, CgroupId: s.Cgroup, MainPid: int32(s.MainPID), Statements: s.Statements,
-		Total: callsToPB(s.Total, s.Histogram, s.LoadSplit), InFlight: int32(s.InFlight), OpenTransactions: int32(s.OpenTransactions),
-		Connections: int32(s.Connections), OldestInFlight: durationpb.New(s.OldestInFlight), OldestTransaction: durationpb.New(s.OldestTransaction),
-		ErrorCodes: s.Codes, Resources: s.Limits.Known, CpuMillicores: s.Limits.CPUMillicores, MemoryLimitBytes: s.Limits.MemoryBytes,
-		MemoryInUseBytes: s.Limits.MemoryInUse, OomKills: s.OOMKills, Waits: waitsToPB(s.Waits),
-		Fsync: latencyToPB(s.Fsync), Block: latencyToPB(s.Block), SeenBytes: s.SeenBytes, SocketBytes: s.SocketBytes,
-		Unread: unreadToPB(s.Unread), Running: runningToPB(s.Running), TlsShare: s.TLSShare,
-		Templates: templatesToPB(s.Templates, text), Ended: endedToPB(s.Ended),
+		Id:                sanitizeUTF8(s.ID),
+		Name:              sanitizeUTF8(s.Name),
+		Engine:            s.Engine,
+		CgroupId:          s.Cgroup,
+		MainPid:           int32(s.MainPID),
+		Statements:        s.Statements,
+		Total:             callsToPB(s.Total, s.Histogram, s.LoadSplit),
+		InFlight:          int32(s.InFlight),
+		OpenTransactions:  int32(s.OpenTransactions),
+		Connections:       int32(s.Connections),
+		OldestInFlight:    durationpb.New(s.OldestInFlight),
+		OldestTransaction: durationpb.New(s.OldestTransaction),
+		ErrorCodes:        s.Codes,
+		Resources:         s.Limits.Known,
+		CpuMillicores:     s.Limits.CPUMillicores,
+		MemoryLimitBytes:  s.Limits.MemoryBytes,
+		MemoryInUseBytes:  s.Limits.MemoryInUse,
+		OomKills:          s.OOMKills,
+		Waits:             waitsToPB(s.Waits),
+		Fsync:             latencyToPB(s.Fsync),
+		Block:             latencyToPB(s.Block),
+		SeenBytes:         s.SeenBytes,
+		SocketBytes:       s.SocketBytes,
+		Unread:            unreadToPB(s.Unread),
+		Running:           runningToPB(s.Running),
+		TlsShare:          s.TLSShare,
+		Templates:         templatesToPB(s.Templates, text),
+		Ended:             endedToPB(s.Ended),
 	}
 	if s.Limits.LocalKnown {
 		r.LocalShare = &s.Limits.LocalShare
 	}
+
 	if s.CPU.Known {
 		r.CpuUsed = durationpb.New(s.CPU.Total)
 	}
@@ -146,9 +172,13 @@ func sampleToPB(s trend.Sample, text int) *agentpb.Counters {
 	if s.Replication.Known {
 		r.Replication = &agentpb.CountedReplication{Delay: durationpb.New(s.Replication.Delay), Bytes: s.Replication.Bytes}
 	}
+
 	for _, d := range s.Digests {
 		r.Digests = append(r.Digests, &agentpb.CountedDigest{
-			Id: d.ID, Operation: d.Operation, Text: sqltext.Shorten(sanitizeUTF8(d.Text), text), Counts: callsToPB(d.Counts, d.Histogram, d.LoadSplit),
+			Id:        d.ID,
+			Operation: d.Operation,
+			Text:      sqltext.Shorten(sanitizeUTF8(d.Text), text),
+			Counts:    callsToPB(d.Counts, d.Histogram, d.LoadSplit),
 		})
 	}
 	return r
@@ -188,13 +218,21 @@ func latencyToPB(l trend.Latency) *agentpb.CountedLatency {
 
 func PageToPB(p explain.Page) *agentpb.ExplainReply {
 	r := &agentpb.ExplainReply{
-		Instance: sanitizeUTF8(p.ID), Name: sanitizeUTF8(p.Name), Engine: p.Engine, From: timeToPB(p.From), To: timeToPB(p.To), History: durationpb.New(p.History),
-		Checked: sanitizeAllUTF8(p.Checked), NotMeasured: sanitizeAllUTF8(p.NotMeasured),
-		Verdict: explain.VerdictMessage(p.Result()), Widened: p.Widened,
+		Instance:    sanitizeUTF8(p.ID),
+		Name:        sanitizeUTF8(p.Name),
+		Engine:      p.Engine,
+		From:        timeToPB(p.From),
+		To:          timeToPB(p.To),
+		History:     durationpb.New(p.History),
+		Checked:     sanitizeAllUTF8(p.Checked),
+		NotMeasured: sanitizeAllUTF8(p.NotMeasured),
+		Verdict:     explain.VerdictMessage(p.Result()),
+		Widened:     p.Widened,
 	}
 	for _, f := range p.Findings {
 		r.Findings = append(r.Findings, f.Message())
 	}
+
 	for _, c := range p.Changes {
 		r.Changes = append(r.Changes, &agentpb.RecordedChange{Time: timeToPB(c.Time), Kind: string(c.Kind), Detail: sanitizeUTF8(c.Detail)})
 	}

@@ -21,16 +21,50 @@ func busy(at time.Time, seconds int) *state.Snapshot {
 	return &state.Snapshot{
 		Time: at, NodeName: "n1", Version: "v", Probe: state.Probe{Mode: "fentry", Lost: map[string]uint64{"ring": 3}},
 		Instances: []state.InstanceStatus{{
-			Instance:   state.Instance{ID: "shop/orders-0/pg", Name: "orders", Engine: state.PostgreSQL, MainPID: 7, Cgroup: state.Cgroup{ID: 9}},
-			Resources:  state.Resources{CPUMillicores: 1000, CPUUsage: time.Duration(seconds) * time.Second / 2, CPUThrottled: time.Duration(seconds) * time.Second, MemoryLimitBytes: 8, MemoryInUseBytes: 4, OOMKills: 1, NodeBytes: map[int]int64{0: 4}},
-			Placement:  &state.Placement{Node: 0},
-			Operations: []state.Operation{{Name: "select", Count: n, Sum: time.Duration(n) * time.Millisecond, Rows: n, Native: map[int]uint64{-80: n}}},
+			Instance: state.Instance{
+				ID:      "shop/orders-0/pg",
+				Name:    "orders",
+				Engine:  state.PostgreSQL,
+				MainPID: 7,
+				Cgroup:  state.Cgroup{ID: 9},
+			},
+			Resources: state.Resources{
+				CPUMillicores:    1000,
+				CPUUsage:         time.Duration(seconds) * time.Second / 2,
+				CPUThrottled:     time.Duration(seconds) * time.Second,
+				MemoryLimitBytes: 8,
+				MemoryInUseBytes: 4,
+				OOMKills:         1,
+				NodeBytes:        map[int]int64{0: 4},
+			},
+			Placement: &state.Placement{Node: 0},
+			Operations: []state.Operation{
+				{Name: "select", Count: n, Sum: time.Duration(n) * time.Millisecond, Rows: n, Native: map[int]uint64{-80: n}},
+			},
 			Statements: &state.Statements{
-				Traffic: state.Traffic{Blocked: time.Second, SeenBytes: 5, SocketBytes: 6}, InFlight: 1, OldestInFlight: 2, OpenTransactions: 3, OldestTransaction: 4, Connections: 5,
-				Errors:    []state.ErrorCount{{Code: "40001", Count: n / 10}},
-				Digests:   []state.Digest{{ID: "d", Operation: "select", Text: "SELECT \xff" + strings.Repeat("é", 300), Rows: n, Duration: state.Distribution{Count: n, Sum: time.Duration(n) * time.Millisecond, Native: map[int]uint64{-20: n}}, Batched: 2, Abandoned: 3, Time: split}},
-				Abandoned: 4, Time: split, TLSText: &state.TLSText{State: state.TLSTextSampled, Share: 0.25},
-				Running: []state.RunningStatement{{Digest: "d", Operation: "select", Text: "select ?", Age: time.Second, Blocked: true}},
+				Traffic:           state.Traffic{Blocked: time.Second, SeenBytes: 5, SocketBytes: 6},
+				InFlight:          1,
+				OldestInFlight:    2,
+				OpenTransactions:  3,
+				OldestTransaction: 4,
+				Connections:       5,
+				Errors:            []state.ErrorCount{{Code: "40001", Count: n / 10}},
+				Digests: []state.Digest{
+					{
+						ID:        "d",
+						Operation: "select",
+						Text:      "SELECT \xff" + strings.Repeat("é", 300),
+						Rows:      n,
+						Duration:  state.Distribution{Count: n, Sum: time.Duration(n) * time.Millisecond, Native: map[int]uint64{-20: n}},
+						Batched:   2,
+						Abandoned: 3,
+						Time:      split,
+					},
+				},
+				Abandoned: 4,
+				Time:      split,
+				TLSText:   &state.TLSText{State: state.TLSTextSampled, Share: 0.25},
+				Running:   []state.RunningStatement{{Digest: "d", Operation: "select", Text: "select ?", Age: time.Second, Blocked: true}},
 			},
 		}, {Instance: state.Instance{ID: "other"}}},
 	}
@@ -70,7 +104,10 @@ func TestTheCallsOfADigestIncludeTheBatchedOnes(t *testing.T) {
 }
 
 func TestMeasuredWaitsArriveToo(t *testing.T) {
-	s := trend.Sample{Fsync: trend.Latency{Known: true, Count: 3, Sum: 4, Histogram: trend.Histogram{Schema: 1, Buckets: map[int]uint64{2: 3}}}, Replication: trend.Replication{Known: true, Delay: 5, Bytes: 6}}
+	s := trend.Sample{
+		Fsync:       trend.Latency{Known: true, Count: 3, Sum: 4, Histogram: trend.Histogram{Schema: 1, Buckets: map[int]uint64{2: 3}}},
+		Replication: trend.Replication{Known: true, Delay: 5, Bytes: 6},
+	}
 	s.Waits[trend.IO] = trend.Meter{Known: true, Total: 7}
 	got := screen.Samples(&agentpb.CountersReply{Instances: []*agentpb.Counters{sampleToPB(s, 1)}})[0]
 	require.Equal(t, s.Fsync, got.Fsync)

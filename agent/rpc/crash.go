@@ -119,7 +119,8 @@ func (a *Components) volatileFiles(in *state.Instance) (tables []*catalog.Table,
 		return nil, errors.New("its data directory is unknown")
 	}
 	add := func(schema, table, engine string) {
-		tables = append(tables, &catalog.Table{Name: catalog.Name{Schema: schema, Table: table}, Storage: catalog.Storage{Volatile: engine}})
+		tables = append(tables,
+			&catalog.Table{Name: catalog.Name{Schema: schema, Table: table}, Storage: catalog.Storage{Volatile: engine}})
 	}
 
 	if in.Engine.Catalog() == state.PostgreSQL {

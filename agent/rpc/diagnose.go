@@ -20,7 +20,10 @@ import (
 )
 
 // These limit the digests in a diagnosis and, apart from gaps, its steps.
-const diagnosedDigests, diagnosedSteps = 5, 360
+const (
+	diagnosedDigests = 5
+	diagnosedSteps   = 360
+)
 
 // Diagnose implements agentpb.AgentServer.
 func (s *Server) Diagnose(ctx context.Context, r *agentpb.DiagnoseRequest) (*agentpb.DiagnoseReply, error) {
@@ -101,6 +104,7 @@ func diagnoseReply(h trendbook.History, page explain.Page, digests int) *agentpb
 		}
 		r.Steps = append(r.Steps, step)
 	}
+
 	sum := trend.Merge(points, digests)
 	r.Load = namedLoadToPB(sum.NamedLoad, sum.Length)
 	for _, d := range sum.Digests {

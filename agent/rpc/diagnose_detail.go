@@ -27,11 +27,13 @@ func detailReply(h trendbook.History, page explain.Page, digest string) *agentpb
 	for i, f := range page.Findings {
 		r.Explain.Findings[i].Blocking = blockingToPB(f.Blocking)
 	}
+
 	sum := trend.Merge(points, math.MaxInt)
 	for _, d := range sum.Digests {
 		if len(r.Digests) == storedDigests || digest != "" && d.ID != digest {
 			continue
 		}
+
 		load := digestLoadToPB(&sum, d, sanitizeUTF8(h.Texts[d.ID]))
 		load.LoadSplit = timeSplitToPB(d.Waits())
 		load.Trend = loadTrend(points, sum.Start, points[len(points)-1].End(), func(p *trend.Summary) (time.Duration, bool) {
@@ -41,13 +43,16 @@ func detailReply(h trendbook.History, page explain.Page, digest string) *agentpb
 		if d.Timed() > 0 {
 			load.P99 = quantileToPB(d.P99, d.Counts)
 		}
+
 		if !sum.ErrorsUnknown() {
 			load.ErrorsPerSecond = new(sum.Rate(d.Errors))
 		}
 		r.Digests = append(r.Digests, load)
 	}
+
 	if digest == "" {
-		r.Load, r.Transactions = namedLoadToPB(sum.NamedLoad, sum.Length), transactionsToPB(&sum, h.Texts)
+		r.Load = namedLoadToPB(sum.NamedLoad, sum.Length)
+		r.Transactions = transactionsToPB(&sum, h.Texts)
 		r.Ended = endedToPB(sum.Ended())
 		for _, c := range explain.LogCounts(sum.ErrorLog) {
 			r.ErrorLog = append(r.ErrorLog, &agentpb.ErrorCount{Code: string(c.Class), Count: c.Lines})
@@ -55,11 +60,13 @@ func detailReply(h trendbook.History, page explain.Page, digest string) *agentpb
 	} else {
 		points = stepsOfDigest(points, digest)
 	}
+
 	for _, p := range history.Coarsen(points, page.To.Sub(page.From)/diagnosedSteps) {
 		step := stepToPB(&p)
 		step.Load = cmp.Or(timeSplitToPB(p.LoadSplit), &agentpb.TimeSplit{})
 		step.CpuLimitMillicores = p.Limits.CPUMillicores
-		step.TimeSplit, step.Waits = nil, nil // no chart shows them, and the reply passes through etcd
+		step.TimeSplit = nil
+		step.Waits = nil // no chart shows them, and the reply passes through etcd
 		if p.Total.Timed() > 0 {
 			step.Mean = durationpb.New(p.Total.Mean())
 		}
@@ -89,6 +96,7 @@ func transactionsToPB(sum *trend.Summary, texts map[string]string) (all []*agent
 		if t.Calls == 0 {
 			continue
 		}
+
 		each := func(n uint64) float64 { return float64(n) / float64(t.Calls) }
 		x := &agentpb.TransactionLoad{
 			CallsPerSecond: sum.Rate(t.Calls), RollbackShare: each(t.Rollbacks), StatementCount: each(t.Statements),
@@ -98,6 +106,7 @@ func transactionsToPB(sum *trend.Summary, texts map[string]string) (all []*agent
 		if t.Commits+t.Rollbacks < t.Calls {
 			x.RollbackShare = -1 // some outcomes are unknown
 		}
+
 		for _, step := range t.Steps {
 			text := sqltext.Shorten(sanitizeUTF8(cmp.Or(texts[step.Digest], "digest "+step.Digest)), DefaultTextBytes)
 			if repeats := each(step.Calls); repeats >= 1.5 {
@@ -118,6 +127,7 @@ func stepsOfDigest(points []trend.Summary, id string) (steps []trend.Summary) {
 		if !known {
 			continue
 		}
+
 		step := trend.Summary{
 			Start: p.Start, Length: p.Length, Statements: true, Total: d.Counts, LoadSplit: d.Waits(), P99: d.P99,
 		}
@@ -136,13 +146,15 @@ func loadTrend(steps []trend.Summary, from, to time.Time, active func(*trend.Sum
 	for i := range steps {
 		p := &steps[i]
 		busy, known := active(p)
-		start, end := max(0, p.Start.Sub(from)), p.End().Sub(from)
+		start := max(0, p.Start.Sub(from))
+		end := p.End().Sub(from)
 		for n := start / part; known && n < TrendPoints && n*part < end; n++ {
 			overlap := (min(end, (n+1)*part) - max(start, n*part)).Seconds()
 			load[n] += overlap * p.Load(max(0, busy))
 			covered[n] += overlap
 		}
 	}
+
 	all := make([]float32, TrendPoints)
 	for n := range all {
 		all[n] = -1

@@ -40,6 +40,7 @@ func TestAStatementOutsideTheHeaviestIsUnknown(t *testing.T) {
 		})
 		end = end.Add(trend.Step)
 	}
+
 	r := detailReply(h, explain.Page{From: diagnosisStart, To: end}, "d")
 	require.Equal(t, h.Texts["d"], r.Digests[0].Text)
 	require.Len(t, r.Steps, 2)

@@ -9,6 +9,7 @@ func durabilityToPB(d *state.Durability) *agentpb.Durability {
 	if d == nil {
 		return nil
 	}
+
 	out := &agentpb.Durability{
 		Needed: int32(d.Needed), Rule: d.Rule, Listed: d.Listed, Acknowledges: d.Acknowledges,
 		Log: d.Position.Log, Offset: d.Position.Offset,

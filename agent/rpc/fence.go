@@ -85,10 +85,13 @@ func OpenFence(disk *statedisk.Disk, now func() time.Duration) *Fence {
 	if err == nil && f.highest == 0 {
 		err = errors.New("the file contains no epoch")
 	}
+
 	if err != nil {
-		f.highest, f.damage = 0, fmt.Sprintf("the controller epoch file %s is corrupted: %v", f.file.Path(), err)
+		f.highest = 0
+		f.damage = fmt.Sprintf("the controller epoch file %s is corrupted: %v", f.file.Path(), err)
 		return f
 	}
+
 	f.saved = f.highest
 	return f
 }
@@ -117,17 +120,20 @@ func (f *Fence) enter(ctx context.Context, epoch uint64, kind requestKind) (leav
 	if kind == safeRequest {
 		return func() {}, f.Admit(ctx, epoch, kind)
 	}
+
 	for {
 		f.requestsMu.RLock()
 		if f.isActive(epoch, kind) {
 			return f.requestsMu.RUnlock, nil
 		}
+
 		f.requestsMu.RUnlock()
 		f.requestsMu.Lock()
 		err := ctx.Err()
 		if err == nil {
 			err = f.Admit(ctx, epoch, kind)
 		}
+
 		f.requestsMu.Unlock()
 		if err != nil {
 			return nil, err
@@ -212,7 +218,8 @@ func (f *Fence) checkRecovered(kind requestKind) error {
 
 	left := f.recoveryStart + epochRecoveryPeriod - f.now()
 	if f.recoveryStart == 0 || left > 0 {
-		return fmt.Errorf("%s; retry in %v, when the agent accepts the highest epoch that it has received", f.damage, left.Round(time.Second))
+		return fmt.Errorf("%s; retry in %v, when the agent accepts the highest epoch that it has received", f.damage,
+			left.Round(time.Second))
 	}
 	return nil
 }

@@ -9,6 +9,9 @@ func markStale(r *agentpb.StatusReply, reason error) {
 	r.Capabilities = append(r.Capabilities, &agentpb.Capability{Name: "current-data", Detail: reason.Error()})
 	for _, in := range r.GetInstances() {
 		in.Error = reason.Error()
-		in.Load, in.Recent, in.Diagnosis, in.Autoscale = nil, nil, nil, nil
+		in.Load = nil
+		in.Recent = nil
+		in.Diagnosis = nil
+		in.Autoscale = nil
 	}
 }

@@ -22,22 +22,28 @@ import (
 
 // History implements agentpb.AgentServer.
 func (s *Server) History(ctx context.Context, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
-	since, until := TimeOf(r.GetSince()), TimeOf(r.GetUntil())
+	since := TimeOf(r.GetSince())
+	until := TimeOf(r.GetUntil())
 	if length := until.Sub(since); since.IsZero() || until.IsZero() || length <= 0 || length > maxSince {
-		return nil, StatusOf(reject.Invalid(fmt.Errorf("invalid time range from %v to %v: it must be positive and at most %v", r.GetSince().AsTime(), r.GetUntil().AsTime(), maxSince)))
+		return nil, StatusOf(reject.Invalid(fmt.Errorf("invalid time range from %v to %v: it must be positive and at most %v",
+			r.GetSince().AsTime(), r.GetUntil().AsTime(), maxSince)))
 	}
+
 	id := r.GetInstance()
 	var probe *state.Active
 	// An instance that no longer exists, for example after a pod kill, still has a history under its ID.
 	if snap, err := s.briefSnapshot(); err == nil {
 		if in, err := snap.Find(id); err == nil {
-			id, probe = in.ID, in.Active
+			id = in.ID
+			probe = in.Active
 		}
 	}
+
 	if !r.GetWorkload() { // a comparison reads many instances, and not their peer traffic
 		s.Agent.Usage.WatchPeers(id)
 		s.Agent.Lanes.Watch(id, time.Now())
 	}
+
 	h, err := s.Agent.Trends.History(id)
 	if errors.Is(err, trendbook.ErrUnknown) {
 		return nil, StatusOf(reject.Refused(err))
@@ -49,11 +55,13 @@ func (s *Server) History(ctx context.Context, r *agentpb.HistoryRequest) (*agent
 	if r.GetWorkload() {
 		h, since, until = s.Agent.comparedPeriod(ctx, h, since, until)
 	}
+
 	reply := historyToPB(h, since, until, usesKubectl(ctx))
 	s.Agent.removeOwnRequests(id, reply.Steps)
 	if r.GetWorkload() {
 		reply.Workload = s.Agent.workloadOf(h, since, until)
 	}
+
 	reply.Probe = activeToPB(probe)
 	return reply, nil
 }
@@ -69,7 +77,9 @@ func (s *Server) WatchPromotion(_ context.Context, r *agentpb.WatchPromotionRequ
 }
 
 // comparedPeriod returns the steps that a diagnosis of the same period has, and their edges.
-func (a *Components) comparedPeriod(ctx context.Context, h trendbook.History, since, until time.Time) (_ trendbook.History, from, to time.Time) {
+func (a *Components) comparedPeriod(
+	ctx context.Context, h trendbook.History, since, until time.Time,
+) (_ trendbook.History, from, to time.Time) {
 	q := history.Query{From: since, To: until, Past: until.Before(h.Points[len(h.Points)-1].Start)}
 	q.Identity = trendbook.Identity{Key: h.Key, ID: h.ID, Engine: h.Engine, Owner: h.Owner, Rules: h.Rules}
 	isFine := func(s trend.Summary) bool { return s.Length <= trend.MaxGap && !s.Start.After(since) }
@@ -125,14 +135,18 @@ func stepToPB(p *trend.Summary) *agentpb.HistoryStep {
 		Connections: int32(p.Connections), Restarts: int32(p.Restarts), OomKills: p.OOMKills,
 		ErrorCodes: map[string]uint64{}, Waits: waitsToPB(p.Waits), Unread: unreadToPB(p.Unread),
 	}
-	s.PeerTraffic, s.OldestRunning = peerTrafficToPB(p.PeerTraffic), durationpb.New(p.OldestAtWork)
+	s.PeerTraffic = peerTrafficToPB(p.PeerTraffic)
+	s.OldestRunning = durationpb.New(p.OldestAtWork)
 	if p.Statements {
 		// Send an empty split if no statement finished. A missing split means that it is unknown.
-		s.TimeSplit, s.Abandoned = cmp.Or(timeSplitToPB(p.Total.Time), &agentpb.TimeSplit{}), p.Total.Abandoned
+		s.TimeSplit = cmp.Or(timeSplitToPB(p.Total.Time), &agentpb.TimeSplit{})
+		s.Abandoned = p.Total.Abandoned
 	}
+
 	if p.Statements && p.OldestAtWork >= time.Second {
 		s.Load = timeSplitToPB(p.LoadSplit)
 	}
+
 	for _, c := range p.Codes {
 		s.ErrorCodes[sanitizeUTF8(c.Code)] += c.Count
 	}
@@ -142,6 +156,7 @@ func stepToPB(p *trend.Summary) *agentpb.HistoryStep {
 	if p.Limits.Known {
 		s.MemoryInUseBytes = &p.Limits.MemoryInUse
 	}
+
 	if p.Replication.Known {
 		s.Replication = &agentpb.CountedReplication{Delay: durationpb.New(p.Replication.Delay), Bytes: p.Replication.Bytes}
 	}
@@ -170,7 +185,9 @@ func roleToPB(x trendbook.RoleStep) *agentpb.RoleStep {
 // StatusToPB converts a snapshot and adds each instance's current load and resize progress.
 func (a *Components) StatusToPB(snap *state.Snapshot) *agentpb.StatusReply {
 	r := SnapshotToPB(snap)
-	r.FixedResources, r.IdleVolumes, r.PodMemory = a.Kubelet.FixedResources(), a.IdleVolumes.All(), a.Autoscale.PodMemory()
+	r.FixedResources = a.Kubelet.FixedResources()
+	r.IdleVolumes = a.IdleVolumes.All()
+	r.PodMemory = a.Autoscale.PodMemory()
 	r.KubeletBypass = &agentpb.KubeletBypass{PodUids: a.Resizes.BypassedPods()}
 	r.FormerInstances = a.formerInstances(snap)
 	var steps []trend.Summary
@@ -181,6 +198,7 @@ func (a *Components) StatusToPB(snap *state.Snapshot) *agentpb.StatusReply {
 		if in.Declared != nil && len(steps) > 0 {
 			r.Instances[i].Recent.ShardLoad = explain.RecentShardLoad(in.Engine, steps, snap.Time)
 		}
+
 		r.Instances[i].Volumes = a.Volumes.Of(in)
 		r.Instances[i].Profile = a.usageProfile(in)
 		if p, ok := a.Trends.Last(snap.Instances[i].ID); ok {
@@ -202,6 +220,7 @@ func loadToPB(p *trend.Summary) *agentpb.Load {
 			l.P99 = quantileToPB(p.P99, p.Total)
 		}
 	}
+
 	if p.Replication.Known {
 		l.ReplicationDelay = durationpb.New(p.Replication.Delay)
 	}

@@ -24,6 +24,7 @@ func TestHistoryTellsNoTextsOfStatements(t *testing.T) {
 			Digests: []trend.DigestSummary{{ID: "00c0ffee", Counts: took}},
 		})
 	}
+
 	text := historyToPB(h, begin, begin.Add(24*trend.Step), true).String()
 	require.Contains(t, text, "digest 00c0ffee")
 	require.NotContains(t, text, "salary")
@@ -38,7 +39,8 @@ func TestHistoryTellsWhichRoleAServerHad(t *testing.T) {
 	}}
 	told := func(since, until int) (all []string) {
 		for _, r := range historyToPB(h, at(since), at(until), true).Roles {
-			all = append(all, fmt.Sprint(r.Since.Seconds-begin.Unix(), r.After.GetSeconds()-begin.Unix(), r.Up != nil, r.GetUp(), " ", r.Role))
+			all = append(all,
+				fmt.Sprint(r.Since.Seconds-begin.Unix(), r.After.GetSeconds()-begin.Unix(), r.Up != nil, r.GetUp(), " ", r.Role))
 		}
 		return all
 	}

@@ -20,6 +20,7 @@ func (s inspectionsServer) Inspect(ctx context.Context, r *agentpb.InspectReques
 	if err != nil {
 		return nil, err
 	}
+
 	for i := range snap.Instances {
 		if in := &snap.Instances[i].Instance; in.ID == r.GetInstance() && in.Namespace != "" && in.Namespace == r.GetNamespace() {
 			reply := s.Agent.Inspections.Request(ctx, in, r)

@@ -42,12 +42,14 @@ func isolationToPB(s *state.Isolation) *agentpb.Isolation {
 	if s == nil {
 		return nil
 	}
+
 	r := &agentpb.Isolation{Grade: string(s.Grade), Unenforced: sanitizeAllUTF8(s.Unenforced), Capped: s.Capped}
 	for _, l := range s.Limits {
 		r.Limits = append(r.Limits, &agentpb.LimitStatus{
 			Name: string(l.Name), PerSecond: l.PerSecond, Applied: l.Applied, AtLimit: durationpb.New(l.AtLimit),
 		})
 	}
+
 	for _, n := range s.Neighbors {
 		if n.Until.IsZero() || time.Since(n.Until) < time.Minute {
 			r.Neighbors = append(r.Neighbors, &agentpb.NoisyNeighbor{

@@ -46,15 +46,18 @@ func (s *Server) ServeTLS(ctx context.Context) error {
 		<-ctx.Done()
 		return nil
 	}
+
 	certs := newCertificates(cfg.TLSDir, cfg.ControllerName, s.log)
 	s.Agent.Certificates.Store(certs)
 	if !certs.await(ctx.Done(), retryListen) {
 		return nil
 	}
+
 	l, err := s.listen(ctx, cfg.Listen)
 	if err != nil {
 		return nil // ctx ended
 	}
+
 	s.log.Info("listening for controllers", "component", "tls", "address", l.Addr().String(), "controller", cfg.ControllerName)
 	return s.serveTLS(ctx, l, certs)
 }
@@ -70,8 +73,10 @@ func (s *Server) listen(ctx context.Context, address string) (net.Listener, erro
 		}
 		if err.Error() != lastErr && ctx.Err() == nil {
 			lastErr = err.Error()
-			s.log.Error("cannot listen for controllers; choose another --listen address, or stop the process that uses the port", "component", "tls", "err", err)
+			s.log.Error("cannot listen for controllers; choose another --listen address, or stop the process that uses the port",
+				"component", "tls", "err", err)
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -169,6 +174,7 @@ func (d *handshakeLogger) logRejection(from net.Addr, err error) {
 	if who == "" {
 		i = 1
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	now := time.Now()
@@ -176,6 +182,7 @@ func (d *handshakeLogger) logRejection(from net.Addr, err error) {
 		d.suppressed[i]++
 		return
 	}
+
 	d.next[i] = now.Add(logEvery)
 	d.log.Warn("TLS peer rejected", "component", "tls", "from", from.String(), "certificate", who, "err", err, "unlogged", d.suppressed[i])
 	d.suppressed[i] = 0

@@ -12,12 +12,16 @@ func (s *Server) Plan(context.Context, *agentpb.PlanRequest) (*agentpb.PlanReply
 	if err != nil {
 		return nil, err
 	}
+
 	moves, err := s.Agent.Placement.Plan(snap)
 	if err != nil {
 		return nil, StatusOf(err)
 	}
+
 	for _, m := range moves {
-		m.Instance, m.Gain, m.NotNow = sanitizeUTF8(m.Instance), sanitizeUTF8(m.Gain), sanitizeUTF8(m.NotNow)
+		m.Instance = sanitizeUTF8(m.Instance)
+		m.Gain = sanitizeUTF8(m.Gain)
+		m.NotNow = sanitizeUTF8(m.NotNow)
 	}
 	return &agentpb.PlanReply{Moves: moves}, nil
 }

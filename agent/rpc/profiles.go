@@ -17,14 +17,17 @@ func (s *Server) Profile(_ context.Context, r *agentpb.ProfileRequest) (*agentpb
 	if err != nil {
 		return nil, err
 	}
+
 	in, err := snap.Find(r.GetInstance())
 	if err != nil {
 		return nil, StatusOf(reject.Invalid(err))
 	}
+
 	week, err := s.Agent.Profiles.Book().Profile(in.ID)
 	if err != nil {
 		return nil, StatusOf(reject.Refused(err))
 	}
+
 	reply := &agentpb.ProfileReply{
 		Instance: sanitizeUTF8(in.ID), Name: sanitizeUTF8(in.Name), Engine: string(in.Engine), Time: timeToPB(snap.Time),
 		CpuMillicores: in.Resources.CPUMillicores, MemoryLimitBytes: in.Resources.MemoryLimitBytes,
@@ -45,10 +48,12 @@ func (s *Server) Advise(_ context.Context, r *agentpb.AdviseRequest) (*agentpb.A
 	if err != nil {
 		return nil, err
 	}
+
 	only, err := instanceFilter(snap, r.GetInstance())
 	if err != nil {
 		return nil, err
 	}
+
 	book := s.Agent.Profiles.Book()
 	reply := &agentpb.AdviseReply{NodeName: snap.NodeName, Time: timeToPB(snap.Time)}
 	subjects := admission.Subjects(snap)
@@ -58,11 +63,13 @@ func (s *Server) Advise(_ context.Context, r *agentpb.AdviseRequest) (*agentpb.A
 			reply.Young = append(reply.Young, &agentpb.YoungProfile{Instance: sanitizeUTF8(in.ID), KnownHours: int32(n)})
 		}
 	}
+
 	if sum := book.Together(subjects); sum.Instances > 0 {
 		reply.Together = &agentpb.NeedTogether{
 			Instances: int32(sum.Instances), CpuMillicores: sum.Peak, Hour: int32(sum.Hour), PeaksMillicores: sum.Peaks,
 		}
 	}
+
 	all := book.Advise(subjects, only, r.GetEarly())
 	profile.Sort(all)
 	for _, a := range all {

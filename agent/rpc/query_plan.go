@@ -27,10 +27,12 @@ func (s PlansServer) QueryPlan(ctx context.Context, r *agentpb.QueryPlanRequest)
 	if err != nil {
 		return nil, err
 	}
+
 	reply, err := s.Agent.queryPlan(ctx, snap, r)
 	if err != nil {
 		return nil, StatusOf(err)
 	}
+
 	reply.Text = sanitizeUTF8(reply.Text)
 	// Plans from before the namespace was created belong to a namespace that was deleted.
 	reply.Plans = slices.DeleteFunc(slices.Clone(reply.Plans), func(p *agentpb.ExecutionPlan) bool {
@@ -43,10 +45,12 @@ func (a *Components) queryPlan(ctx context.Context, snap *state.Snapshot, r *age
 	if !agentpb.IsStatement(r.GetDigest()) { // it is not repeated, because it may be SQL
 		return nil, reject.Invalid(errors.New("the digest must be the 16 hexadecimal digits that identify a statement, not SQL"))
 	}
+
 	x, err := a.plannedInstance(ctx, snap, r)
 	if err != nil {
 		return nil, err
 	}
+
 	in, _ := snap.Find(x.ID) // it is nil while the server is down
 	reply := &agentpb.QueryPlanReply{Digest: r.GetDigest()}
 	switch engine := state.Engine(x.Engine); {
@@ -77,14 +81,17 @@ func (a *Components) queryPlan(ctx context.Context, snap *state.Snapshot, r *age
 
 // plannedInstance finds the instance of a request.
 func (a *Components) plannedInstance(ctx context.Context, snap *state.Snapshot, r *agentpb.QueryPlanRequest) (trendbook.Identity, error) {
-	name, matches := r.GetPod(), selectedBy(ctx, r)
+	name := r.GetPod()
+	matches := selectedBy(ctx, r)
 	if onLocalSocket(ctx) && r.GetPod() == "" {
 		in, err := snap.Find(r.GetInstance())
 		if err != nil {
 			return trendbook.Identity{}, reject.Invalid(err)
 		}
-		name, matches = in.Name, func(x trendbook.Identity) bool { return x.ID == in.ID }
+		name = in.Name
+		matches = func(x trendbook.Identity) bool { return x.ID == in.ID }
 	}
+
 	x, found := a.Archive.Find(matches)
 	if !found {
 		return x, reject.Refused(fmt.Errorf("the agent knows no database server in %q", name))

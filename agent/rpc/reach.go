@@ -20,6 +20,7 @@ func (s *Server) Reach(ctx context.Context, r *agentpb.ReachRequest) (*agentpb.R
 	if ip := to.Addr().Unmap(); ip.IsLoopback() || ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip.IsUnspecified() || to.Port() == 0 {
 		return nil, StatusOf(reject.Invalid(fmt.Errorf("address %v is not a pod address", to)))
 	}
+
 	outcome, err := s.witness.Test(ctx, to, state.Wire(r.GetProtocol()), r.GetServer())
 	if err != nil {
 		return &agentpb.ReachReply{Outcome: outcome, Error: err.Error()}, nil

@@ -19,7 +19,8 @@ func ownAddress(t *testing.T) netip.Addr {
 	all, err := net.InterfaceAddrs()
 	require.NoError(t, err)
 	for _, a := range all {
-		if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().Is4() && !p.Addr().IsLoopback() && !p.Addr().IsLinkLocalUnicast() {
+		if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().Is4() && !p.Addr().IsLoopback() &&
+			!p.Addr().IsLinkLocalUnicast() {
 			return p.Addr()
 		}
 	}
@@ -42,7 +43,9 @@ func TestRemoteInstanceReachability(t *testing.T) {
 	// The canceled context prevents a connection even if the check is broken.
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	for _, bad := range []string{"", "db:5432", "10.1.2.3", "127.0.0.1:22", "[::ffff:127.0.0.1]:22", "169.254.7.7:5432", "0.0.0.0:1", "10.1.2.3:0", "224.0.0.1:1"} {
+	for _, bad := range []string{
+		"", "db:5432", "10.1.2.3", "127.0.0.1:22", "[::ffff:127.0.0.1]:22", "169.254.7.7:5432", "0.0.0.0:1", "10.1.2.3:0", "224.0.0.1:1",
+	} {
 		_, err := s.Reach(canceled, &agentpb.ReachRequest{Address: bad})
 		require.Equal(t, codes.InvalidArgument, status.Code(err), bad)
 	}

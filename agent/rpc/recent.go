@@ -20,16 +20,20 @@ func recentToPB(in *state.InstanceStatus, steps []trend.Summary) *agentpb.Recent
 	if len(steps) == 0 {
 		return nil
 	}
+
 	r := &agentpb.Recent{}
 	var length, oldest time.Duration
 	var sum state.Interval
 	var unread state.Unread
 	for i := range steps {
 		s := &steps[i]
-		length, oldest = length+s.Length, max(oldest, s.OldestTransaction)
+		length = length + s.Length
+		oldest = max(oldest, s.OldestTransaction)
 		sum = sum.Plus(s.Interval())
-		r.Requests, unread = r.Requests+s.Total.Calls, unread.Plus(s.Unread)
+		r.Requests = r.Requests + s.Total.Calls
+		unread = unread.Plus(s.Unread)
 	}
+
 	r.Length = durationpb.New(length)
 	last := &steps[len(steps)-1]
 	if last.CPU.Known && last.Waits[trend.Throttled].Known {

@@ -18,11 +18,14 @@ func TestRecentOmitsWhatIsNotMeasured(t *testing.T) {
 	require.True(t, r.ThrottledShare == nil && r.Unread == nil && r.OldestTransaction == nil)
 
 	quiet := trend.Summary{Length: trend.Step, Statements: true, CPU: trend.Meter{Known: true, Total: 2 * time.Second}}
-	quiet.Total.Calls, quiet.Waits[trend.Throttled].Known = 10, true
+	quiet.Total.Calls = 10
+	quiet.Waits[trend.Throttled].Known = true
 	require.NotNil(t, recentToPB(in, []trend.Summary{quiet}).Unread)
 
 	busy := quiet
-	busy.Waits[trend.Throttled].Total, busy.OldestTransaction, busy.Unread.Encrypted = time.Second, time.Hour, 3
+	busy.Waits[trend.Throttled].Total = time.Second
+	busy.OldestTransaction = time.Hour
+	busy.Unread.Encrypted = 3
 	r = recentToPB(in, []trend.Summary{busy, quiet})
 	require.InDelta(t, 0.2, r.GetThrottledShare(), 1e-9)
 	require.Equal(t, []uint64{20, 3}, []uint64{r.Requests, r.Unread.Encrypted})

@@ -21,7 +21,10 @@ import (
 )
 
 // These limit a reply, which gRPC clients accept up to 4 MiB.
-const maxFoundRecords, maxFoundBytes = 2000, 3 << 20
+const (
+	maxFoundRecords = 2000
+	maxFoundBytes   = 3 << 20
+)
 
 var ErrRecordsOff = errors.New("records are not kept on this node: start the agent with --records-mib and --history-mib above 0")
 
@@ -119,7 +122,11 @@ func foundToPB(found recordstore.Result, x trendbook.Identity, node string) *age
 
 	size := 0
 	for _, rec := range found.Records {
-		rec.Node, rec.Namespace, rec.Pod, rec.Instance, rec.Engine = node, x.Owner.Namespace, x.Owner.Pod, x.ID, x.Engine
+		rec.Node = node
+		rec.Namespace = x.Owner.Namespace
+		rec.Pod = x.Owner.Pod
+		rec.Instance = x.ID
+		rec.Engine = x.Engine
 		out := recordToPB(record.Delivery{Record: rec})
 		for u := range rec.Tables.All() {
 			out.Tables = append(out.Tables, sanitizeUTF8(u.String()))

@@ -60,7 +60,8 @@ func (s *Server) checkRecordsRequest(r *agentpb.RecordsRequest) (id string, err 
 	}
 
 	if snap.Probe.Mode == "off" {
-		return "", StatusOf(reject.Refused(errors.New("statements are not recorded while the statement probe is off: " + snap.Probe.Detail)))
+		return "", StatusOf(reject.Refused(errors.New("statements are not recorded while the statement probe is off: " +
+			snap.Probe.Detail)))
 	}
 	return id, nil
 }

@@ -60,18 +60,26 @@ func resizeSpecOf(d *agentpb.Resize) (resize.Spec, error) {
 			return want, fmt.Errorf("the timeout must be above 0 and at most %v", resize.Retention)
 		}
 	}
+
 	if d.Soak == nil && len(d.GetLimits()) == 0 {
 		return want, nil
 	}
 	if d.Soak == nil || d.Soak.CheckValid() != nil || d.GetSoak().AsDuration() <= 0 || len(d.GetLimits()) == 0 {
 		return want, errors.New("a soak requires a duration and at least one guard limit")
 	}
+
 	want.Soak = &crdtypes.Soak{Duration: crdtypes.DurationOf(d.GetSoak().AsDuration())}
 	for _, l := range d.GetLimits() {
-		g := crdtypes.GuardLimit{MaxP99: l.GetMaxP99(), MaxErrors: l.GetMaxErrors(), MaxThrottled: l.GetMaxThrottled(), MaxMemoryStall: l.GetMaxMemoryStall()}
+		g := crdtypes.GuardLimit{
+			MaxP99:         l.GetMaxP99(),
+			MaxErrors:      l.GetMaxErrors(),
+			MaxThrottled:   l.GetMaxThrottled(),
+			MaxMemoryStall: l.GetMaxMemoryStall(),
+		}
 		if l.GetMinRate() != "" {
 			g.MinRate = new(intstr.Parse(l.GetMinRate()))
 		}
+
 		if l.GetMaxReplicationDelay() != "" {
 			g.MaxReplicationDelay = new(crdtypes.Duration(l.GetMaxReplicationDelay()))
 		}
@@ -87,9 +95,17 @@ func resizingToPB(r *resize.Operation) *agentpb.Resizing {
 	if r == nil {
 		return nil
 	}
+
 	return &agentpb.Resizing{
-		Uid: sanitizeUTF8(r.UID), From: sizeToPB(r.Original()), To: sizeToPB(r.Asked.Size), State: string(r.State), Percent: int32(r.Percent),
-		Step: sanitizeUTF8(r.Step), Done: sanitizeAllUTF8(r.Done), Began: timeToPB(r.Began), Ended: timeToPB(r.Ended),
+		Uid:     sanitizeUTF8(r.UID),
+		From:    sizeToPB(r.Original()),
+		To:      sizeToPB(r.Asked.Size),
+		State:   string(r.State),
+		Percent: int32(r.Percent),
+		Step:    sanitizeUTF8(r.Step),
+		Done:    sanitizeAllUTF8(r.Done),
+		Began:   timeToPB(r.Began),
+		Ended:   timeToPB(r.Ended),
 	}
 }
 

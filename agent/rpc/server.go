@@ -64,6 +64,7 @@ func (s *Server) ServeUnix(ctx context.Context) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("remove old socket: %w", err)
 	}
+
 	l, err := net.Listen("unix", path)
 	if err != nil {
 		return fmt.Errorf("listen on %s: %w", path, err)
@@ -71,6 +72,7 @@ func (s *Server) ServeUnix(ctx context.Context) error {
 	if err := os.Chmod(path, 0o600); err != nil {
 		return errors.Join(fmt.Errorf("set socket permissions: %w", err), l.Close())
 	}
+
 	g := grpc.NewServer(
 		grpc.ChainUnaryInterceptor(s.recoverUnary, s.slots.await), grpc.ChainStreamInterceptor(s.recoverStream, s.slots.subscribe),
 		grpc.WaitForHandlers(true), grpc.MaxConcurrentStreams(MaxStreams), grpc.MaxRecvMsgSize(MaxMessage),
@@ -140,22 +142,32 @@ func (s *Server) Execute(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb
 		}
 		return &agentpb.ApplyReply{Instance: sanitizeUTF8(f.Instance), Fault: faultToPB(*f)}, nil
 	}
+
 	if startsChange(r) {
 		if err := s.Agent.Host.AdmitChange(); err != nil {
 			return nil, err
 		}
 	}
+
 	switch d := r.GetDesired().(type) {
 	case *agentpb.ApplyRequest_Placement:
 		var node *int
 		if d.Placement.Node != nil {
 			node = new(int(d.Placement.GetNode()))
 		}
-		o := placement.Options{Everywhere: d.Placement.GetAllNodes(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid(), Cores: d.Placement.GetCores()}
+
+		o := placement.Options{
+			Everywhere: d.Placement.GetAllNodes(),
+			DryRun:     r.GetDryRun(),
+			PodUID:     r.GetPodUid(),
+			Cores:      d.Placement.GetCores(),
+		}
 		o.Force = r.GetForce()
 		if o.Cores != placement.CoresShared && !slices.Contains(policy.CoresValues(), o.Cores) || o.Everywhere && o.Cores != "" {
-			return nil, reject.Invalid(fmt.Errorf("invalid cores %q: use %q, or one of %q together with specific NUMA nodes", o.Cores, placement.CoresShared, policy.CoresValues()[1:]))
+			return nil, reject.Invalid(fmt.Errorf("invalid cores %q: use %q, or one of %q together with specific NUMA nodes", o.Cores,
+				placement.CoresShared, policy.CoresValues()[1:]))
 		}
+
 		if d.Placement.GetRebalance() {
 			if node == nil || o.Everywhere {
 				return nil, reject.Invalid(errors.New("a node pool move must specify one NUMA node"))
@@ -163,6 +175,7 @@ func (s *Server) Execute(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb
 			out, err := s.Agent.Rebalance(ctx, r.GetInstance(), *node, o)
 			return outcomeToPB(out), err
 		}
+
 		out, err := s.Agent.Place(ctx, r.GetInstance(), d.Placement.GetPolicy(), node, o)
 		return outcomeToPB(out), err
 	case *agentpb.ApplyRequest_Size:
@@ -192,7 +205,8 @@ func (s *Server) Execute(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb
 		out, err := s.Agent.Burst(ctx, r.GetInstance(), d.Burst.GetPercent(), resize.Options{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
 		return outcomeToPB(out), err
 	case *agentpb.ApplyRequest_KeepCache:
-		id, err := s.Agent.KeepCache(r.GetInstance(), d.KeepCache.GetFromBytes(), d.KeepCache.GetToBytes(), resize.FitOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
+		id, err := s.Agent.KeepCache(r.GetInstance(), d.KeepCache.GetFromBytes(), d.KeepCache.GetToBytes(),
+			resize.FitOptions{DryRun: r.GetDryRun(), PodUID: r.GetPodUid()})
 		return &agentpb.ApplyReply{Instance: sanitizeUTF8(id)}, err
 	case *agentpb.ApplyRequest_Reserve:
 		if d.Reserve.GetSize() == nil {
@@ -216,6 +230,7 @@ func (s *Server) Execute(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb
 		}
 		return &agentpb.ApplyReply{}, nil
 	}
+
 	return nil, reject.Because(agentpb.Rejection_UNSUPPORTED, "", reject.Invalid(errors.New(
 		"the request contains no placement, size, burst, resize, fit, cache, reserve, fault or policy that this agent knows")))
 }
@@ -236,11 +251,18 @@ func (s *Server) applyFault(ctx context.Context, r *agentpb.ApplyRequest, d *age
 	if err := checkTimes(d); err != nil {
 		return nil, reject.Invalid(fmt.Errorf("fault %q: %w", r.GetUid(), err))
 	}
+
 	spec := chaos.Spec{
 		UID: r.GetUid(), Kind: d.GetKind(), Instance: r.GetInstance(),
 		Params: d.GetParams(), Duration: d.GetDuration().AsDuration(),
 	}
-	o := injector.Options{NotAfter: TimeOf(d.GetNotAfter()), Lease: d.GetLease().AsDuration(), DryRun: r.GetDryRun(), PodUID: r.GetPodUid(), Controller: r.GetEpoch() != 0}
+	o := injector.Options{
+		NotAfter:   TimeOf(d.GetNotAfter()),
+		Lease:      d.GetLease().AsDuration(),
+		DryRun:     r.GetDryRun(),
+		PodUID:     r.GetPodUid(),
+		Controller: r.GetEpoch() != 0,
+	}
 	f, changes, err := s.Agent.StartFault(ctx, spec, o)
 	if err != nil {
 		return nil, err
@@ -335,6 +357,7 @@ func StatusOf(err error) error {
 	case errors.Is(err, context.Canceled):
 		code = codes.Canceled
 	}
+
 	if r, ok := errors.AsType[reject.Reasoned](err); ok {
 		if detailed, failed := status.New(code, sanitizeUTF8(err.Error())).WithDetails(r.Detail); failed == nil {
 			return detailed.Err()

@@ -45,7 +45,8 @@ func TestPanicInARequestReturnsAnError(t *testing.T) {
 	err := s.recoverStream(nil, nil, &grpc.StreamServerInfo{FullMethod: "/Watch"}, func(any, grpc.ServerStream) error { panic("boom") })
 	require.Equal(t, codes.Internal, status.Code(err))
 	require.ErrorContains(t, err, "boom")
-	_, err = s.recoverUnary(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: "/Apply"}, func(context.Context, any) (any, error) { panic("boom") })
+	_, err = s.recoverUnary(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: "/Apply"},
+		func(context.Context, any) (any, error) { panic("boom") })
 	require.Equal(t, codes.Internal, status.Code(err))
 	require.Contains(t, log.String(), "request panicked")
 }

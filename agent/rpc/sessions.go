@@ -36,6 +36,7 @@ func (s *Server) Sessions(_ context.Context, r *agentpb.SessionsRequest) (*agent
 	if err != nil {
 		return nil, err
 	}
+
 	in, err := snap.Find(r.GetInstance())
 	if errors.Is(err, state.ErrUnknownInstance) { // its text lists the instances of other namespaces
 		err = fmt.Errorf("%w %q: see mooringctl instances", state.ErrUnknownInstance, r.GetInstance())
@@ -48,11 +49,13 @@ func (s *Server) Sessions(_ context.Context, r *agentpb.SessionsRequest) (*agent
 			"the sessions of %q are unknown: its statements are not monitored (`doctor` shows why), and no login has listed them "+
 				"(see spec.probe in the DatabasePolicy, or --probe-logins)", in.ID)))
 	}
+
 	reply := sessionsToPB(in)
 	for _, x := range s.Agent.Statements.SilentSessions(in) {
 		reply.Sessions = append(reply.Sessions, sessionToPB(x.Session))
 		reply.Omitted--
 	}
+
 	reply.Time = timeToPB(snap.Time)
 	return reply, nil
 }
@@ -67,12 +70,15 @@ func sessionsToPB(in *state.InstanceStatus) *agentpb.SessionsReply {
 	for _, x := range s.List {
 		r.Sessions = append(r.Sessions, sessionToPB(x))
 	}
+
 	for _, x := range trend.Appliers(in) {
 		// Without the statement probe, the list is the server's own.
 		r.Sessions = slices.DeleteFunc(r.Sessions, func(o *agentpb.Session) bool { return o.GetId() == x.ID })
 		r.Sessions = append(r.Sessions, sessionToPB(x))
 	}
-	r.Blocking, r.Load = blockingToPB(s.Blocking), namedLoadToPB(s.Load, s.LoadPeriod)
+
+	r.Blocking = blockingToPB(s.Blocking)
+	r.Load = namedLoadToPB(s.Load, s.LoadPeriod)
 	r.Ended = endedToPB(s.RecentlyEnded)
 	return r
 }

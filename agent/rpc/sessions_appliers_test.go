@@ -11,7 +11,10 @@ import (
 
 func TestSessionsListEachApplierOnce(t *testing.T) {
 	applier := func(id uint64) state.Holder {
-		return state.Holder{Of: state.HeldApplier, Session: state.Session{ID: id, Age: time.Minute, Wait: "applying", Text: "delete from t"}}
+		return state.Holder{
+			Of:      state.HeldApplier,
+			Session: state.Session{ID: id, Age: time.Minute, Wait: "applying", Text: "delete from t"},
+		}
 	}
 	in := &state.InstanceStatus{
 		Active:   &state.Active{Holders: []state.Holder{applier(7), applier(8), {Of: state.HeldSnapshot}}},

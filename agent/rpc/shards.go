@@ -65,14 +65,17 @@ func (a *Components) inherit(id string, bequest []byte) error {
 	if len(bequest) == 0 {
 		return nil
 	}
+
 	baseline, err := trend.DecodeBaseline(bequest)
 	if err != nil {
 		return err
 	}
+
 	x, found := a.Archive.Find(func(x trendbook.Identity) bool { return x.ID == id })
 	if !found {
 		return fmt.Errorf("%w of %q", trendbook.ErrUnknown, id)
 	}
+
 	a.Findings.Baselines.Set(x.Key, baseline, x.Last)
 	return nil
 }

@@ -14,7 +14,8 @@ import (
 // Each handler bounds its own memory. These limit how many run at a time, on both listeners together.
 const (
 	// maxSearches and maxPeriods are for the requests that read records or history, which take megabytes.
-	maxSearches, maxPeriods = 4, 4
+	maxSearches = 4
+	maxPeriods  = 4
 	// maxCopies is for those that convert what the agent has in memory.
 	maxCopies = 8
 	// maxSubscriptions is for the streams on the node's socket, which each have a buffer.

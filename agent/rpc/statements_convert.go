@@ -19,6 +19,7 @@ func statementsToPB(r *agentpb.Instance, s *state.Statements) {
 	if s == nil {
 		return
 	}
+
 	t := s.Traffic
 	r.Traffic = &agentpb.Traffic{
 		Requests: t.Requests, Statements: t.Statements, RequestBytes: t.RequestBytes, ResponseBytes: t.ResponseBytes,
@@ -33,9 +34,11 @@ func statementsToPB(r *agentpb.Instance, s *state.Statements) {
 			State: x.State, Detail: sanitizeUTF8(x.Detail), Share: x.Share, Method: x.Method, NeededBy: x.NeededBy,
 		}
 	}
+
 	for _, x := range s.Transactions {
 		r.Transactions = append(r.Transactions, &agentpb.Transactions{Outcome: x.Outcome, Duration: distributionToPB(x.Duration)})
 	}
+
 	r.Open = &agentpb.OpenWork{
 		Transactions: int32(s.OpenTransactions), OldestTransaction: durationpb.New(s.OldestTransaction),
 		Requests: int32(s.InFlight), OldestRequest: durationpb.New(s.OldestInFlight), Connections: int32(s.Connections),
@@ -44,6 +47,7 @@ func statementsToPB(r *agentpb.Instance, s *state.Statements) {
 	for _, e := range s.Errors {
 		r.Errors = append(r.Errors, &agentpb.ErrorCount{Code: e.Code, Count: e.Count})
 	}
+
 	for i := range s.Digests {
 		d := &s.Digests[i]
 		duration := distributionToPB(d.Duration)
@@ -98,14 +102,17 @@ func statementsOf(p *agentpb.StatementsPolicy) (state.StatementsPolicy, error) {
 	if p.Slow != nil && p.Slow.CheckValid() != nil {
 		return state.StatementsPolicy{}, fmt.Errorf("invalid slow threshold %v", p.Slow)
 	}
+
 	audit, err := policy.ParseAudit(p.GetAudit())
 	if err != nil {
 		return state.StatementsPolicy{}, err
 	}
+
 	rules, err := auditRulesOf(p.GetAuditRules())
 	if err != nil {
 		return state.StatementsPolicy{}, err
 	}
+
 	s := state.StatementsPolicy{
 		Set: true, DigestsOff: p.GetDigestsOff(), Top: int(p.GetTop()), NoText: p.GetNoText(), TLSText: p.GetTlsText(),
 		TLSTextByDefault: p.GetTlsTextByDefault(),
@@ -123,14 +130,41 @@ func recordToPB(d record.Delivery) *agentpb.Record {
 	duration := func(s float64) time.Duration { return time.Duration(math.Round(s * float64(time.Second))) }
 	inSeconds := func(s float64) *durationpb.Duration { return durationpb.New(duration(s)) }
 	return &agentpb.Record{
-		Time: timeToPB(d.Time), Node: d.Node, Namespace: d.Namespace, Pod: d.Pod, Instance: sanitizeUTF8(d.Instance), Engine: d.Engine,
-		Kind: d.Kind, Class: d.Class, User: sanitizeUTF8(d.User), Database: sanitizeUTF8(d.Database), Client: d.Client, Digest: d.Digest, Statement: sanitizeUTF8(d.Statement),
-		Operation: d.Operation, Code: d.Code, Statements: d.Statements, Duration: inSeconds(d.DurationSeconds), FirstByte: inSeconds(d.FirstByteSeconds),
-		Blocked: inSeconds(d.BlockedSeconds), Rows: d.Rows, RequestBytes: d.RequestBytes, ResponseBytes: d.ResponseBytes, Lost: d.Lost,
-		Number: d.Number, Run: d.Run, Abandoned: d.Abandoned, Traceparent: sanitizeUTF8(d.Traceparent),
-		Since: timeToPB(d.Since), Reason: d.Reason, Ongoing: d.Ongoing,
-		Role: sanitizeUTF8(d.Role), Application: sanitizeUTF8(d.Application), Proxy: d.Proxy,
-		Tags: maps.Collect(d.Tags.All()), Rules: d.Rules.List(),
+		Time:          timeToPB(d.Time),
+		Node:          d.Node,
+		Namespace:     d.Namespace,
+		Pod:           d.Pod,
+		Instance:      sanitizeUTF8(d.Instance),
+		Engine:        d.Engine,
+		Kind:          d.Kind,
+		Class:         d.Class,
+		User:          sanitizeUTF8(d.User),
+		Database:      sanitizeUTF8(d.Database),
+		Client:        d.Client,
+		Digest:        d.Digest,
+		Statement:     sanitizeUTF8(d.Statement),
+		Operation:     d.Operation,
+		Code:          d.Code,
+		Statements:    d.Statements,
+		Duration:      inSeconds(d.DurationSeconds),
+		FirstByte:     inSeconds(d.FirstByteSeconds),
+		Blocked:       inSeconds(d.BlockedSeconds),
+		Rows:          d.Rows,
+		RequestBytes:  d.RequestBytes,
+		ResponseBytes: d.ResponseBytes,
+		Lost:          d.Lost,
+		Number:        d.Number,
+		Run:           d.Run,
+		Abandoned:     d.Abandoned,
+		Traceparent:   sanitizeUTF8(d.Traceparent),
+		Since:         timeToPB(d.Since),
+		Reason:        d.Reason,
+		Ongoing:       d.Ongoing,
+		Role:          sanitizeUTF8(d.Role),
+		Application:   sanitizeUTF8(d.Application),
+		Proxy:         d.Proxy,
+		Tags:          maps.Collect(d.Tags.All()),
+		Rules:         d.Rules.List(),
 		TimeSplit: timeSplitToPB(state.TimeSplit{
 			CPU: duration(d.CPUSeconds), RunQueue: duration(d.RunQueueSeconds), Disk: duration(d.DiskSeconds),
 			Client: duration(d.ClientSeconds), Asleep: duration(d.AsleepSeconds), Unattributed: duration(d.UnattributedSeconds),

@@ -12,10 +12,23 @@ import (
 )
 
 func TestAPolicyOfStatementsIsReadStrictly(t *testing.T) {
-	good := &agentpb.StatementsPolicy{Top: 20, NoText: true, TlsText: true, Slow: durationpb.New(time.Second), Audit: []string{"ddl", "session"}}
+	good := &agentpb.StatementsPolicy{
+		Top:     20,
+		NoText:  true,
+		TlsText: true,
+		Slow:    durationpb.New(time.Second),
+		Audit:   []string{"ddl", "session"},
+	}
 	got, err := statementsOf(good)
 	require.NoError(t, err)
-	require.Equal(t, state.StatementsPolicy{Set: true, Top: 20, NoText: true, TLSText: true, Slow: time.Second, Audit: state.AuditDDL | state.AuditSession}, got)
+	require.Equal(t, state.StatementsPolicy{
+		Set:     true,
+		Top:     20,
+		NoText:  true,
+		TLSText: true,
+		Slow:    time.Second,
+		Audit:   state.AuditDDL | state.AuditSession,
+	}, got)
 	none, err := statementsOf(nil)
 	require.NoError(t, err)
 	require.Zero(t, none)

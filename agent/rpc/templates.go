@@ -19,7 +19,8 @@ func templatesToPB(all []state.Template, text int) (out []*agentpb.CountedTempla
 		for _, s := range t.Steps {
 			step := &agentpb.CountedStep{Digest: s.Digest, Calls: s.Calls, Busy: durationpb.New(s.Busy), Idle: durationpb.New(s.Idle)}
 			if !sent[s.Digest] {
-				step.Text, sent[s.Digest] = sqltext.Shorten(sanitizeUTF8(s.Text), text), true
+				step.Text = sqltext.Shorten(sanitizeUTF8(s.Text), text)
+				sent[s.Digest] = true
 			}
 			r.Steps = append(r.Steps, step)
 		}

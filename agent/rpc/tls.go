@@ -53,6 +53,7 @@ func (c *Certificates) serverConfig(own tls.Certificate, cas *x509.CertPool) *tl
 	if c.loaded {
 		c.log.Info("certificate replaced", "expires", own.Leaf.NotAfter)
 	}
+
 	c.loaded = true
 	return &tls.Config{
 		MinVersion:   tls.VersionTLS13,
@@ -109,8 +110,10 @@ func (c *Certificates) await(done <-chan struct{}, every time.Duration) bool {
 		}
 		if err.Error() != lastErr {
 			lastErr = err.Error()
-			c.log.Warn("controllers cannot connect until the agent has a certificate", "missing", errors.Is(err, fs.ErrNotExist), "err", err)
+			c.log.Warn("controllers cannot connect until the agent has a certificate", "missing", errors.Is(err, fs.ErrNotExist),
+				"err", err)
 		}
+
 		select {
 		case <-done:
 			return false

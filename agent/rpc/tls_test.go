@@ -18,7 +18,14 @@ import (
 func TestAPolicyIsReadStrictly(t *testing.T) {
 	good := func() *agentpb.Declared {
 		return &agentpb.Declared{
-			Namespace: "shop", Pod: "orders-0", PodUid: "u1", Engine: "postgresql", Cluster: "orders", Role: "primary", Policy: "shop/orders", Numa: "single-node",
+			Namespace:  "shop",
+			Pod:        "orders-0",
+			PodUid:     "u1",
+			Engine:     "postgresql",
+			Cluster:    "orders",
+			Role:       "primary",
+			Policy:     "shop/orders",
+			Numa:       "single-node",
 			Probe:      &agentpb.ActiveProbeSpec{Secret: "login", Read: durationpb.New(time.Second), Write: "off", Tls: "disable"},
 			Statements: &agentpb.StatementsPolicy{Top: 9, Audit: []string{"ddl"}},
 		}
@@ -32,17 +39,26 @@ func TestAPolicyIsReadStrictly(t *testing.T) {
 		spoil func(*agentpb.Declared)
 		says  string
 	}{
-		"unknown engine":    {func(d *agentpb.Declared) { d.Engine = "oracle" }, `pod "shop/orders-0", declared by policy "shop/orders", is ignored: engine "oracle" is unknown to agent v9, which supports [postgresql opengauss kingbase tdsql-pg mysql mariadb`},
+		"unknown engine": {
+			func(d *agentpb.Declared) { d.Engine = "oracle" },
+			`pod "shop/orders-0", declared by policy "shop/orders", is ignored: engine "oracle" is unknown to agent v9, which supports [postgresql opengauss kingbase tdsql-pg mysql mariadb`,
+		},
 		"unknown role":      {func(d *agentpb.Declared) { d.Role = "boss" }, `role "boss"`},
 		"unknown placement": {func(d *agentpb.Declared) { d.Numa = "moon" }, `NUMA placement "moon"`},
-		"many nodes":        {func(d *agentpb.Declared) { d.Numa = "many-nodes" }, `unknown to agent v9, which supports ["none" "single-node" "pack" "spread" "apart" "minimal-nodes"]`},
-		"no secret":         {func(d *agentpb.Declared) { d.Probe.Secret = "" }, "probe: either a secret or socketUser"},
-		"a period of none":  {func(d *agentpb.Declared) { d.Probe.Read = nil }, "probe: "},
-		"unknown login":     {func(d *agentpb.Declared) { d.Probe.Tls = "prefer" }, "probe: tls"},
-		"a long database":   {func(d *agentpb.Declared) { d.Probe.Database = strings.Repeat("é", 32) }, "63 bytes"},
-		"unknown audit":     {func(d *agentpb.Declared) { d.Statements.Audit = []string{"all", "more"} }, `statements: audit class "more"`},
-		"a large top":       {func(d *agentpb.Declared) { d.Statements.Top = 501 }, "statements: top 501"},
-		"two at once":       {func(d *agentpb.Declared) { d.Role, d.Numa = "boss", "moon" }, `supports ["primary" "replica" ""]; NUMA placement "moon"`},
+		"many nodes": {
+			func(d *agentpb.Declared) { d.Numa = "many-nodes" },
+			`unknown to agent v9, which supports ["none" "single-node" "pack" "spread" "apart" "minimal-nodes"]`,
+		},
+		"no secret":        {func(d *agentpb.Declared) { d.Probe.Secret = "" }, "probe: either a secret or socketUser"},
+		"a period of none": {func(d *agentpb.Declared) { d.Probe.Read = nil }, "probe: "},
+		"unknown login":    {func(d *agentpb.Declared) { d.Probe.Tls = "prefer" }, "probe: tls"},
+		"a long database":  {func(d *agentpb.Declared) { d.Probe.Database = strings.Repeat("é", 32) }, "63 bytes"},
+		"unknown audit":    {func(d *agentpb.Declared) { d.Statements.Audit = []string{"all", "more"} }, `statements: audit class "more"`},
+		"a large top":      {func(d *agentpb.Declared) { d.Statements.Top = 501 }, "statements: top 501"},
+		"two at once": {func(d *agentpb.Declared) {
+			d.Role = "boss"
+			d.Numa = "moon"
+		}, `supports ["primary" "replica" ""]; NUMA placement "moon"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := good()

@@ -26,6 +26,7 @@ func (s *Server) Watch(r *agentpb.WatchRequest, stream grpc.ServerStreamingServe
 	if r.Interval != nil && (r.Interval.CheckValid() != nil || interval < minInterval || interval > maxInterval) {
 		return StatusOf(reject.Invalid(fmt.Errorf("interval %v is not between %v and %v", interval, minInterval, maxInterval)))
 	}
+
 	var p pace
 	var sent *state.Snapshot
 	for {
@@ -33,7 +34,8 @@ func (s *Server) Watch(r *agentpb.WatchRequest, stream grpc.ServerStreamingServe
 		// Readers date a status by its arrival, so one that reconnects must not get a stale snapshot.
 		if snap, err := s.briefSnapshot(); err == nil && snap != sent && p.due(snap, interval, time.Now()) {
 			if r.GetBrief() {
-				sent, snap = snap, brief(snap)
+				sent = snap
+				snap = brief(snap)
 			} else {
 				snap = s.Agent.Snapshots.Complete()
 				sent = snap
@@ -42,6 +44,7 @@ func (s *Server) Watch(r *agentpb.WatchRequest, stream grpc.ServerStreamingServe
 				return err
 			}
 		}
+
 		select {
 		case <-stream.Context().Done():
 			return nil
@@ -64,20 +67,25 @@ func (p *pace) due(snap *state.Snapshot, interval time.Duration, now time.Time) 
 	if !p.sent.IsZero() && is == p.was && now.Sub(p.sent) < interval-interval/20 {
 		return false
 	}
-	p.sent, p.was = now, is
+	p.sent = now
+	p.was = is
 	return true
 }
 
 // brief returns a copy of a snapshot without the statement and collector statistics.
 func brief(snap *state.Snapshot) *state.Snapshot {
 	out := *snap
-	out.Collectors, out.Instances = nil, slices.Clone(snap.Instances)
+	out.Collectors = nil
+	out.Instances = slices.Clone(snap.Instances)
 	for i := range out.Instances {
 		in := &out.Instances[i]
 		in.Operations = nil
 		if in.Statements != nil {
 			s := *in.Statements
-			s.Digests, s.Errors, s.Transactions, s.Running = nil, nil, nil, nil
+			s.Digests = nil
+			s.Errors = nil
+			s.Transactions = nil
+			s.Running = nil
 			in.Statements = &s
 		}
 	}

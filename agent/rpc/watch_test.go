@@ -13,7 +13,9 @@ func TestAReaderIsToldAtItsOwnPaceAndOfChangesAtOnce(t *testing.T) {
 	base := func() *state.Snapshot {
 		return &state.Snapshot{
 			PolicyDigest: "d1",
-			Instances:    []state.InstanceStatus{{Instance: state.Instance{ID: "shop/orders-0/pg", Declared: &state.Declared{Role: "primary"}}}},
+			Instances: []state.InstanceStatus{
+				{Instance: state.Instance{ID: "shop/orders-0/pg", Declared: &state.Declared{Role: "primary"}}},
+			},
 			Faults:       []state.Fault{{UID: "f1", Phase: state.FaultActive, Hits: 7}},
 			Capabilities: []state.Capability{{Name: "freeze", OK: true}},
 		}
@@ -25,8 +27,10 @@ func TestAReaderIsToldAtItsOwnPaceAndOfChangesAtOnce(t *testing.T) {
 		change func(*state.Snapshot)
 		due    bool
 	}{
-		"nothing":                  {func(*state.Snapshot) {}, false},
-		"a figure":                 {func(s *state.Snapshot) { s.Instances[0].Resources.CPUUsage = 9; s.Time = now.Add(time.Second) }, false},
+		"nothing": {func(*state.Snapshot) {}, false},
+		"a figure": {
+			func(s *state.Snapshot) { s.Instances[0].Resources.CPUUsage = 9; s.Time = now.Add(time.Second) }, false,
+		},
 		"a CPU limit":              {func(s *state.Snapshot) { s.Instances[0].Resources.CPUMillicores = 800 }, true},
 		"a memory limit":           {func(s *state.Snapshot) { s.Instances[0].Resources.MemoryLimitBytes = 1 << 29 }, true},
 		"a cpuset":                 {func(s *state.Snapshot) { s.Instances[0].Resources.CPUs = "0-1" }, true},
@@ -48,11 +52,13 @@ func TestAReaderIsToldAtItsOwnPaceAndOfChangesAtOnce(t *testing.T) {
 		"a lease that was renewed": {func(s *state.Snapshot) { s.Faults[0].LeaseUntil = now }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, q := base(), p
+			s := base()
+			q := p
 			c.change(s)
 			require.Equal(t, c.due, q.due(s, time.Minute, now.Add(time.Second)))
 		})
 	}
+
 	require.False(t, p.due(base(), 5*time.Second, now.Add(4*time.Second)))
 	require.True(t, p.due(base(), 5*time.Second, now.Add(4990*time.Millisecond)), "a tick may be a little early")
 	require.False(t, p.due(base(), 5*time.Second, now.Add(6*time.Second)), "counted from the last one")

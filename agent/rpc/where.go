@@ -14,14 +14,17 @@ func (s *Server) Where(ctx context.Context, r *agentpb.WhereRequest) (*agentpb.W
 	if err != nil {
 		return nil, err
 	}
+
 	in, err := snap.Find(r.GetInstance())
 	if err != nil {
 		return nil, StatusOf(reject.Invalid(err))
 	}
+
 	shares, err := pages.Where(ctx, s.Agent.Config.ProcRoot, in.PIDs)
 	if err != nil {
 		return nil, StatusOf(reject.Refused(err))
 	}
+
 	reply := &agentpb.WhereReply{Instance: sanitizeUTF8(in.ID), Name: sanitizeUTF8(in.Name), Shares: map[int32]float64{}}
 	for node, share := range shares {
 		reply.Shares[int32(node)] = share

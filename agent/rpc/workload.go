@@ -33,19 +33,26 @@ func (a *Components) workloadOf(h trendbook.History, since, until time.Time) *ag
 		w.Error = "the instance is not running"
 		return w
 	}
+
 	if d := in.Declared; d != nil {
-		w.Role, w.FindingRules = d.Role, string(d.FindingRules)
+		w.Role = d.Role
+		w.FindingRules = string(d.FindingRules)
 	}
+
 	// Unlike the history, the current digests have no text that the policy has hidden since.
-	operations, texts := map[string]string{}, map[string]string{}
+	operations := map[string]string{}
+	texts := map[string]string{}
 	for _, d := range cmp.Or(in.Statements, &state.Statements{}).Digests {
-		operations[d.ID], texts[d.ID] = d.Operation, d.Text
+		operations[d.ID] = d.Operation
+		texts[d.ID] = d.Text
 	}
+
 	for _, d := range sum.Digests {
 		w.Digests = append(w.Digests, &agentpb.CountedDigest{
 			Id: d.ID, Operation: operations[d.ID], Text: sanitizeUTF8(texts[d.ID]), Counts: calls(d.Counts),
 		})
 	}
+
 	w.Endpoints, err = usage.Endpoints(a.Config.ProcRoot, a.Config.NodeName, &in.Instance)
 	if err != nil || in.Engine.Gateway() && in.Gateway == nil {
 		w.Error = "the agent cannot list them (see mooringctl status)"
@@ -66,7 +73,9 @@ func (a *Components) withLayers(r *agentpb.ExplainReply, snap *state.Snapshot, i
 	if !slices.ContainsFunc(related, func(o state.InstanceStatus) bool { return o.Engine.Gateway() }) {
 		return r
 	}
-	since, until := TimeOf(r.GetFrom()), TimeOf(r.GetTo())
+
+	since := TimeOf(r.GetFrom())
+	until := TimeOf(r.GetTo())
 	var members []explain.Member
 	for _, o := range related {
 		h, err := a.Trends.History(o.ID)
@@ -80,6 +89,7 @@ func (a *Components) withLayers(r *agentpb.ExplainReply, snap *state.Snapshot, i
 		history.Workload = a.workloadOf(h, since, until)
 		members = append(members, explain.Member{Name: sanitizeUTF8(o.Name), History: history, Selected: o.ID == in.ID})
 	}
+
 	if layers := explain.CompareLayers(members); layers != nil {
 		if a.Config.Kubernetes { // gateways on other nodes add to the shards' calls
 			fanOut := func(f *agentpb.Finding) bool { return f.GetKind() == explain.KindFanOut }
@@ -99,6 +109,7 @@ func addLayers(r *agentpb.ExplainReply, l *agentpb.Layers) {
 			r.Checked = append(r.Checked, "gateway "+g.GetName()+": connected to "+strings.Join(g.GetBackends(), ", "))
 		}
 	}
+
 	r.NotMeasured = append(r.NotMeasured, l.GetNotMeasured()...)
 	// The comparison repeats a gateway's exhausted pool with more evidence.
 	r.Findings = slices.DeleteFunc(r.Findings, func(f *agentpb.Finding) bool { return f.GetKind() == explain.KindPool })

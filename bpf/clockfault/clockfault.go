@@ -127,10 +127,12 @@ func (f *ClockFaults) stub(r change.ClockRule) (*probeLocation, error) {
 	if err := errors.Join(f.checkRunning(r), f.proc.CheckUretprobeSafe(r.PID)); err != nil {
 		return nil, err
 	}
+
 	children, err := f.proc.Children(r.PID)
 	if err := errors.Join(err, checkProcessCount(children, maxSkewedProcesses)); err != nil {
 		return nil, err
 	}
+
 	exe := f.proc.Path(r.PID, "exe")
 	return safefile.Await(&f.files, executableTimeout, "open "+exe, func() (*probeLocation, error) {
 		file, err := kernel.OpenCode(exe)
@@ -152,6 +154,7 @@ func timeStub(program io.ReaderAt) (uint64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the server's program: %w", err)
 	}
+
 	for _, name := range absoluteWaitFunctions {
 		if image.Imported(name) != 0 {
 			return 0, fmt.Errorf("the server waits for absolute times (%s), as Redis with built-in jemalloc does: "+
@@ -163,6 +166,7 @@ func timeStub(program io.ReaderAt) (uint64, error) {
 	if image.Exports("aeMain") && !image.Exports("getMonotonicUs") {
 		return 0, errors.New("a Redis before 6.2 would pause its periodic tasks after the fault, for as long as the offset")
 	}
+
 	offset, err := image.Stub("gettimeofday")
 	if err != nil {
 		return 0, fmt.Errorf("cannot intercept the server's clock reads: %w", err)
@@ -202,6 +206,7 @@ func (f *ClockFaults) set(name string, r change.ClockRule, at *probeLocation) er
 	if f.noUserWrites {
 		kernel.RemoveUserWrites(spec)
 	}
+
 	s, err := newSkew(spec, name, r, at)
 	if err != nil {
 		return err
@@ -209,12 +214,14 @@ func (f *ClockFaults) set(name string, r change.ClockRule, at *probeLocation) er
 	if err := f.attachToProcesses(s.probes, r); err != nil {
 		return errors.Join(err, s.close())
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.skews[name] = s
 	if err := s.renew(kernel.Lease); err != nil {
 		return err
 	}
+
 	var is clockfaultClockRule
 	if err := s.objects.ClockRules.Lookup(uint32(0), &is); err != nil || is != s.rule {
 		return errors.Join(err, fmt.Errorf("read back clock skew rule: wrote %+v, found %+v", s.rule, is))
@@ -264,6 +271,7 @@ func (f *ClockFaults) attachToProcesses(p *inheritedProbes, r change.ClockRule) 
 	if err := errors.Join(p.set(r.PID), f.checkRunning(r)); err != nil {
 		return err
 	}
+
 	const rounds = 2
 	for round := 0; ; round++ {
 		children, err := f.proc.Children(r.PID)
@@ -275,6 +283,7 @@ func (f *ClockFaults) attachToProcesses(p *inheritedProbes, r change.ClockRule) 
 		}); err != nil || round == rounds {
 			return err
 		}
+
 		for _, pid := range children {
 			if err := p.set(pid); err != nil && !errors.Is(err, unix.ESRCH) {
 				return err
@@ -285,11 +294,16 @@ func (f *ClockFaults) attachToProcesses(p *inheritedProbes, r change.ClockRule) 
 
 func encodeSkew(r change.ClockRule) clockfaultClockRule {
 	rest := (r.Offset%time.Second + time.Second) % time.Second
-	return clockfaultClockRule{Deadline: uint64(max(0, r.Deadline)), Seconds: int64((r.Offset - rest) / time.Second), Microseconds: rest.Microseconds()}
+	return clockfaultClockRule{
+		Deadline:     uint64(max(0, r.Deadline)),
+		Seconds:      int64((r.Offset - rest) / time.Second),
+		Microseconds: rest.Microseconds(),
+	}
 }
 
 func (s *skew) renew(lease time.Duration) error {
-	s.rule.Deadline, s.rule.Lease = s.clock.Convert(s.deadline), s.clock.Convert(kernel.BootTime()+lease)
+	s.rule.Deadline = s.clock.Convert(s.deadline)
+	s.rule.Lease = s.clock.Convert(kernel.BootTime() + lease)
 	if err := s.objects.ClockRules.Put(uint32(0), &s.rule); err != nil {
 		return fmt.Errorf("write clock skew rule: %w", err)
 	}

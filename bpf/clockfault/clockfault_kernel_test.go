@@ -43,7 +43,8 @@ func clockFaults(t *testing.T) *ClockFaults {
 
 // isOff says whether the clock of a session is off by so much, give or take a minute.
 func isOff(c *dbserver.PostgresClient, by time.Duration) bool {
-	return slices.Contains(c.Query(fmt.Sprintf("SELECT WHERE abs(extract(epoch FROM clock_timestamp()) - %d) < 60", time.Now().Add(by).Unix())).Types, 'D')
+	return slices.Contains(c.Query(fmt.Sprintf("SELECT WHERE abs(extract(epoch FROM clock_timestamp()) - %d) < 60",
+		time.Now().Add(by).Unix())).Types, 'D')
 }
 
 // trapped says whether a process has a breakpoint at the stub of gettimeofday.
@@ -58,7 +59,8 @@ func trapped(t *testing.T, pid int) bool {
 	memory, err := os.Open(p.Path(pid, "mem"))
 	require.NoError(t, err)
 	defer memory.Close()
-	was, is := make([]byte, 4), make([]byte, 4)
+	was := make([]byte, 4)
+	is := make([]byte, 4)
 	_, err = program.ReadAt(was, int64(offset))
 	require.NoError(t, err)
 	require.NoError(t, p.Mappings(strconv.Itoa(pid), func(m *kernel.Mapping) bool {
@@ -79,10 +81,12 @@ func TestClockFaultOnPostgres(t *testing.T) {
 	dial := func(t *testing.T, db *dbserver.Database) *dbserver.PostgresClient {
 		return dbserver.DialPostgres(t, "tcp4", db.Address())
 	}
-	old, neighbour := dial(t, db), dial(t, other)
+	old := dial(t, db)
+	neighbour := dial(t, other)
 
 	t.Run("for old sessions and new ones, and not for a neighbour of the same program", func(t *testing.T) {
-		f, r := clockFaults(t), clockRule(t, db, time.Hour, time.Hour)
+		f := clockFaults(t)
+		r := clockRule(t, db, time.Hour, time.Hour)
 		require.NoError(t, f.Check(r))
 		require.False(t, trapped(t, r.PID))
 		require.NoError(t, f.Set(r))
@@ -138,7 +142,9 @@ func TestClockFaultOnPostgres(t *testing.T) {
 		for range 20 {
 			all = append(all, dial(t, db))
 		}
-		f, r, begun := clockFaults(t), clockRule(t, db, time.Hour, time.Hour), time.Now()
+		f := clockFaults(t)
+		r := clockRule(t, db, time.Hour, time.Hour)
+		begun := time.Now()
 		require.NoError(t, f.Set(r))
 		t.Logf("set in %v", time.Since(begun))
 		require.NoError(t, f.Renew(time.Hour))
@@ -151,7 +157,8 @@ func TestClockFaultOnPostgres(t *testing.T) {
 	})
 
 	t.Run("until its deadline", func(t *testing.T) {
-		f, r := clockFaults(t), clockRule(t, db, time.Hour, 4*time.Second)
+		f := clockFaults(t)
+		r := clockRule(t, db, time.Hour, 4*time.Second)
 		require.NoError(t, f.Set(r))
 		require.NoError(t, f.Renew(time.Hour))
 		require.True(t, isOff(old, time.Hour))
@@ -160,7 +167,8 @@ func TestClockFaultOnPostgres(t *testing.T) {
 	})
 
 	t.Run("until its lease has run out", func(t *testing.T) {
-		f, r := clockFaults(t), clockRule(t, db, time.Hour, time.Hour)
+		f := clockFaults(t)
+		r := clockRule(t, db, time.Hour, time.Hour)
 		require.NoError(t, f.Set(r))
 		require.True(t, isOff(old, time.Hour))
 		time.Sleep(kernel.Lease)
@@ -168,7 +176,8 @@ func TestClockFaultOnPostgres(t *testing.T) {
 	})
 
 	t.Run("until its descriptors are closed, as by the end of the agent", func(t *testing.T) {
-		f, r := clockFaults(t), clockRule(t, db, time.Hour, time.Hour)
+		f := clockFaults(t)
+		r := clockRule(t, db, time.Hour, time.Hour)
 		require.NoError(t, f.Set(r))
 		require.NoError(t, f.Renew(time.Hour))
 		require.NoError(t, f.skews[skewName(r)].probes.keep(func(int) bool { return false }))
@@ -207,7 +216,10 @@ func TestClockFaultOnRedis(t *testing.T) {
 		require.WithinRange(t, time.Unix(seconds, 1000*microseconds).Add(-by), before, time.Now())
 	}
 	f := clockFaults(t)
-	for offset, exists := range map[time.Duration]string{-10*time.Minute - time.Millisecond: "1", 20*time.Minute + 999*time.Millisecond: "0"} {
+	for offset, exists := range map[time.Duration]string{
+		-10*time.Minute - time.Millisecond:    "1",
+		20*time.Minute + 999*time.Millisecond: "0",
+	} {
 		ask("SET", "session", "1", "EX", "600")
 		r := clockRule(t, db, offset, time.Hour)
 		require.NoError(t, f.Set(r))
@@ -223,7 +235,11 @@ func TestClockFaultOnRedis(t *testing.T) {
 func TestAClockStaysRightWhereAFaultWouldOutlastItsEnd(t *testing.T) {
 	mariadb, err := exec.LookPath("mariadbd")
 	require.NoError(t, err)
-	for program, why := range map[string]string{mariadb: "waits for absolute times (pthread_cond_timedwait)", "/bin/true": "does not import gettimeofday", "/proc/self/exe": "read the server's program"} {
+	for program, why := range map[string]string{
+		mariadb:          "waits for absolute times (pthread_cond_timedwait)",
+		"/bin/true":      "does not import gettimeofday",
+		"/proc/self/exe": "read the server's program",
+	} {
 		file, err := os.Open(program)
 		require.NoError(t, err)
 		_, err = timeStub(file)

@@ -29,14 +29,17 @@ func ProbeClock(ctx context.Context) kernel.Feature {
 		if err := kernel.CheckUserWrites(); err != nil {
 			return "", err
 		}
+
 		const detail = "the kernel supports uprobes; a self-test runs before the first fault"
 		if usesLegacyClassifiers() {
 			return detail, checkUserReads()
 		}
+
 		spec, err := loadClockfault()
 		if err != nil {
 			return "", err
 		}
+
 		kernel.RemoveUserWrites(spec)
 		at, err := selfTestLocation()
 		if err != nil {
@@ -73,17 +76,20 @@ func selfTestLocation() (*probeLocation, error) {
 //go:noinline
 //go:nosplit
 func fakeGettimeofday(first *unix.Timeval, _, _ uintptr, _ *unix.Timeval) int32 {
-	first.Sec, first.Usec = 100, 250_000
+	first.Sec = 100
+	first.Usec = 250_000
 	return 0
 }
 
 // skewSelf skews fakeGettimeofday by -1.5 s while check runs. check gets the name of the fault.
 func (f *ClockFaults) skewSelf(check func(name string) error) error {
-	pid, name := os.Getpid(), selfTestName()
+	pid := os.Getpid()
+	name := selfTestName()
 	started, err := proc.Started(f.proc.Root, pid)
 	if err != nil {
 		return err
 	}
+
 	at, err := selfTestLocation()
 	if err != nil {
 		return err

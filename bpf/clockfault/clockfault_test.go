@@ -14,7 +14,8 @@ import (
 
 func TestAnOldRedisKeepsItsClock(t *testing.T) {
 	l := kerneltest.NewLibrary()
-	l.Symbols[1].Name, l.Names = uint32(len(l.Names)), l.Names+"aeMain\x00"
+	l.Symbols[1].Name = uint32(len(l.Names))
+	l.Names = l.Names + "aeMain\x00"
 	_, err := timeStub(l.File(nil))
 	require.ErrorContains(t, err, "a Redis before 6.2")
 }
@@ -27,7 +28,8 @@ func TestAServerWithTooManyProcessesKeepsItsClock(t *testing.T) {
 	has := func(n int) {
 		require.NoError(t, os.WriteFile(root+"/7/task/7/children", []byte(strings.Repeat("8 ", n-1)), 0o644))
 	}
-	f, r := NewClockFaults(root), change.ClockRule{PID: 7, Started: 5}
+	f := NewClockFaults(root)
+	r := change.ClockRule{PID: 7, Started: 5}
 	has(maxSkewedProcesses + 1)
 	require.ErrorContains(t, f.Check(r), "the server has 251 processes")
 	require.NoError(t, f.Crowded(r))

@@ -50,6 +50,7 @@ func defineProbes(name string, at *probeLocation, call, back *ebpf.Program) (*in
 	if err := deleteProbes(name); err != nil {
 		return nil, err
 	}
+
 	p := &inheritedProbes{name: name, programs: [2]*ebpf.Program{back, call}, events: map[int][]int{}}
 	for i, event := range probeNames(name) {
 		err := writeUprobeEvents(fmt.Sprintf("%c:%s/%s %s:%#x", "rp"[i], probeGroup, event, kernel.OwnFile(int(at.file.Fd())), at.offset))
@@ -82,6 +83,7 @@ func (p *inheritedProbes) set(pid int) error {
 	if p.events[pid] != nil {
 		return nil
 	}
+
 	first := len(p.events) == 0
 	open := func(attr unix.PerfEventAttr) (int, error) {
 		attr.Size = uint32(unsafe.Sizeof(attr))
@@ -98,6 +100,7 @@ func (p *inheritedProbes) set(pid int) error {
 	if _, err := open(unix.PerfEventAttr{Type: unix.PERF_TYPE_SOFTWARE, Config: unix.PERF_COUNT_SW_DUMMY}); err != nil {
 		return err
 	}
+
 	for i, id := range p.ids {
 		if _, err := open(unix.PerfEventAttr{Type: unix.PERF_TYPE_TRACEPOINT, Config: id, Bits: unix.PerfBitInherit}); err != nil {
 			return err
@@ -105,6 +108,7 @@ func (p *inheritedProbes) set(pid int) error {
 		if !first {
 			continue
 		}
+
 		// A program runs for all events of its probe. Attach it to an event that is not inherited: on
 		// Linux 6.12, perf_event_alloc passes the program to children, and the first child to exit
 		// detaches it.
@@ -163,10 +167,12 @@ func definedProbes() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	text, err := os.ReadFile(name)
 	if err != nil {
 		return nil, fmt.Errorf("list probes (CONFIG_UPROBE_EVENTS): %w", err)
 	}
+
 	var all []string
 	for line := range strings.Lines(string(text)) {
 		what, _, _ := strings.Cut(line, " ")
@@ -182,6 +188,7 @@ func writeUprobeEvents(line string) error {
 	if err != nil {
 		return err
 	}
+
 	// Truncating this file would delete the probes of all other programs.
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND, 0)
 	if err == nil {

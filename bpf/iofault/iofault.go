@@ -82,6 +82,7 @@ func OpenIOFaults() (*IOFaults, error) {
 	if _, err := kernel.Types().Kernel(); err != nil {
 		return nil, kernel.ExplainBTF(err, errNoFileHooks)
 	}
+
 	var causes []error
 	for _, h := range ioHooks() {
 		f, err := openIOHook(h)
@@ -131,7 +132,8 @@ func (f *IOFaults) Set(uid string, r change.IORule) error {
 			}
 			return f.renew(kernel.Lease)
 		case h.key == key:
-			return fmt.Errorf("slot %d of cgroup %d on device %d:%d is used by file fault %q: %w", r.Place, r.CgroupID, r.Major, r.Minor, held, kernel.ErrBusy)
+			return fmt.Errorf("slot %d of cgroup %d on device %d:%d is used by file fault %q: %w", r.Place, r.CgroupID, r.Major, r.Minor,
+				held, kernel.ErrBusy)
 		}
 	}
 	err := f.attach(r)
@@ -207,6 +209,7 @@ func (f *IOFaults) arm(uid string, h activeIORule, val iofaultIoRule) error {
 	if err := f.renew(kernel.Lease); err != nil {
 		return err
 	}
+
 	f.rules[uid] = h
 	if err := f.updateTarget(h.key.Cgroup); err != nil {
 		return err
@@ -214,10 +217,12 @@ func (f *IOFaults) arm(uid string, h activeIORule, val iofaultIoRule) error {
 	if err := f.maps.IoRules.Update(h.key, val, ebpf.UpdateNoExist); err != nil {
 		return fmt.Errorf("arm file fault: %w", err)
 	}
+
 	var got iofaultIoRule
 	if err := f.maps.IoRules.Lookup(h.key, &got); err != nil {
 		return fmt.Errorf("read back file fault: %w", err)
 	}
+
 	got.Hits = 0
 	if got != val {
 		return fmt.Errorf("read back file fault: wrote %+v, found %+v", val, got)
@@ -232,7 +237,8 @@ func (f *IOFaults) get(h activeIORule) (change.IORule, uint64, error) {
 	}
 	r := decodeIORule(h.key, val)
 	// The kernel stores only the inode number.
-	r.Path, r.PID = h.rule.Path, h.rule.PID
+	r.Path = h.rule.Path
+	r.PID = h.rule.PID
 	return r, val.Hits, nil
 }
 
@@ -249,10 +255,12 @@ func (f *IOFaults) remove(uid string, key iofaultIoKey) error {
 	if err := rules.Delete(key); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return fmt.Errorf("clear file fault: %w", err)
 	}
+
 	var val iofaultIoRule
 	if err := rules.Lookup(key, &val); !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return fmt.Errorf("read back cleared file fault %q: the rule still exists (%v)", uid, err)
 	}
+
 	// A running program can still be using the rule, and the kernel reuses its memory immediately for
 	// the next one. Programs run in RCU read sections, so this barrier waits for them. It fails only on
 	// kernels with nohz_full CPUs. That is acceptable, because a hook runs for less than a microsecond.
@@ -270,6 +278,7 @@ func (f *IOFaults) updateTarget(cgroup uint64) error {
 			target.Places |= 1 << h.key.Place
 		}
 	}
+
 	var err error
 	if target.Places == 0 {
 		err = f.maps.IoTargets.Delete(cgroup)
@@ -415,6 +424,7 @@ func (f *IOFaults) Rules(cgroup uint64) ([]change.IORule, error) {
 			out = append(out, decodeIORule(key, val))
 		}
 	}
+
 	if err := entries.Err(); err != nil {
 		return nil, fmt.Errorf("list file faults: %w", err)
 	}

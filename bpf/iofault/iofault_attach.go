@@ -31,6 +31,7 @@ func (f *IOFaults) unused() []string {
 			return nil
 		}
 	}
+
 	var programs []string
 	for program := range f.links {
 		if len(f.rules) == 0 || strings.HasPrefix(program, exitPrefix) {
@@ -49,6 +50,7 @@ func (f *IOFaults) attach(r change.IORule) error {
 		if !o.needed(r) || f.links[program] != nil {
 			continue
 		}
+
 		prog, err := f.load(program)
 		if o.since != "" && errors.Is(err, ebpf.ErrNotSupported) {
 			continue
@@ -56,6 +58,7 @@ func (f *IOFaults) attach(r change.IORule) error {
 		if err != nil {
 			return err
 		}
+
 		l, err := hook.attach(prog)
 		// The link keeps the program loaded.
 		_ = prog.Close()

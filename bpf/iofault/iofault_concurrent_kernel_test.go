@@ -38,10 +38,16 @@ func TestFileFaultsOfOneInstanceEndOneByOne(t *testing.T) {
 		return hits
 	}
 
-	full, reads, writes := lab.rule(time.Minute), lab.rule(time.Minute), lab.rule(time.Minute)
-	full.Inode, full.Errno = st.Ino, int(unix.ENOSPC)
-	reads.Place, reads.Read, reads.Write = change.Places, true, false
-	writes.Place, writes.Errno = 2*change.Places-1, int(unix.EROFS)
+	full := lab.rule(time.Minute)
+	reads := lab.rule(time.Minute)
+	writes := lab.rule(time.Minute)
+	full.Inode = st.Ino
+	full.Errno = int(unix.ENOSPC)
+	reads.Place = change.Places
+	reads.Read = true
+	reads.Write = false
+	writes.Place = 2*change.Places - 1
+	writes.Errno = int(unix.EROFS)
 	setIO(t, f, "full", full)
 	setIO(t, f, "reads", reads)
 	setIO(t, f, "writes", writes)
@@ -77,7 +83,8 @@ func TestFileFaultsAnswerWhileTheirProgramsAreDetached(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, f.Close()) })
 	lab := newIOLab(t)
-	first, second := lab.rule(time.Minute), lab.rule(time.Minute)
+	first := lab.rule(time.Minute)
+	second := lab.rule(time.Minute)
 	second.Place = 1
 	setIO(t, f, "first", first)
 	setIO(t, f, "second", second)

@@ -19,14 +19,18 @@ import (
 func testIOAltered(t *testing.T, f *IOFaults, lab *ioLab) {
 	folder := filepath.Join(filepath.Dir(lab.victim), "pages")
 	require.NoError(t, os.Mkdir(folder, 0o700))
-	page, outside := filepath.Join(folder, "page"), filepath.Join(filepath.Dir(folder), "outside")
+	page := filepath.Join(folder, "page")
+	outside := filepath.Join(filepath.Dir(folder), "outside")
 	for _, path := range []string{page, outside} {
 		require.NoError(t, os.WriteFile(path, make([]byte, 4096), 0o600))
 	}
 	var st unix.Stat_t
 	require.NoError(t, unix.Stat(folder, &st))
 	rule := lab.rule(time.Minute)
-	rule.Write, rule.Alter, rule.Errno, rule.Inode = false, true, 0, st.Ino
+	rule.Write = false
+	rule.Alter = true
+	rule.Errno = 0
+	rule.Inode = st.Ino
 	wrong := func(n int) string { return fmt.Sprint(n, " ", int(unix.EBADMSG)) }
 
 	t.Run("reads bring one wrong byte and the file is as it was", func(t *testing.T) {
@@ -51,7 +55,10 @@ func testIOAltered(t *testing.T, f *IOFaults, lab *ioLab) {
 		only.Numbered = true
 		setIO(t, f, "numbered", only)
 		for name, want := range map[string]string{
-			"5/16384.1": wrong(50), "5/pg_internal.init": "0 0", "pgsql_tmp/pgsql_tmp42.0": "0 0", "pgsql_tmp/pgsql_tmp42.0.fileset/0.0": "0 0",
+			"5/16384.1":                           wrong(50),
+			"5/pg_internal.init":                  "0 0",
+			"pgsql_tmp/pgsql_tmp42.0":             "0 0",
+			"pgsql_tmp/pgsql_tmp42.0.fileset/0.0": "0 0",
 		} {
 			path := filepath.Join(folder, name)
 			require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))

@@ -103,6 +103,7 @@ func (f *IOFaults) load(program string) (*ebpf.Program, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read embedded object: %w", err)
 	}
+
 	for name := range spec.Programs {
 		if name != program {
 			delete(spec.Programs, name)
@@ -111,6 +112,7 @@ func (f *IOFaults) load(program string) (*ebpf.Program, error) {
 	if f.noUserWrites {
 		kernel.RemoveUserWrites(spec)
 	}
+
 	coll, err := ebpf.NewCollectionWithOptions(spec, ebpf.CollectionOptions{
 		Cache: kernel.Types(),
 		MapReplacements: map[string]*ebpf.Map{
@@ -120,6 +122,7 @@ func (f *IOFaults) load(program string) (*ebpf.Program, error) {
 	if errors.Is(err, unix.EPERM) {
 		return nil, fmt.Errorf("the agent needs CAP_SYS_ADMIN and a kernel that is not locked down: %w", err)
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("load %s: %w", program, err)
 	}
@@ -183,6 +186,7 @@ func (f *IOFaults) tryRule(rule change.IORule, file *os.File, want error) error 
 	if err := f.attach(rule); err != nil {
 		return err
 	}
+
 	key, val := encodeIORule(rule)
 	err := f.arm(selfTestUID, activeIORule{key, rule}, val)
 	if err == nil {
@@ -210,6 +214,7 @@ func privateFile() (*os.File, uint64, error) {
 	if err := unix.FsconfigCreate(fs); err != nil {
 		return nil, 0, fmt.Errorf("fsconfig tmpfs: %w", err)
 	}
+
 	mnt, err := unix.Fsmount(fs, unix.FSMOUNT_CLOEXEC, 0)
 	if err != nil {
 		return nil, 0, fmt.Errorf("fsmount tmpfs: %w", err)
@@ -219,6 +224,7 @@ func privateFile() (*os.File, uint64, error) {
 	if err != nil {
 		return nil, 0, fmt.Errorf("open temporary file: %w", err)
 	}
+
 	file := os.NewFile(uintptr(fd), "self-test")
 	var st unix.Stat_t
 	if err := unix.Fstat(fd, &st); err != nil {

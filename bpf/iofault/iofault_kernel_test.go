@@ -78,7 +78,8 @@ func testIOEffect(t *testing.T, f *IOFaults, lab *ioLab) {
 		setIO(t, f, "parent", lab.rule(time.Minute))
 		require.Equal(t, "10 5", child.ask(t, "write %s 10", lab.victim))
 		own := lab.rule(time.Minute)
-		own.CgroupID, own.Errno = child.cgroup, int(unix.ENOSPC)
+		own.CgroupID = child.cgroup
+		own.Errno = int(unix.ENOSPC)
 		setIO(t, f, "child", own)
 		require.Equal(t, "10 28", child.ask(t, "write %s 10", lab.victim))
 		require.NoError(t, f.Clear("parent"))
@@ -87,7 +88,9 @@ func testIOEffect(t *testing.T, f *IOFaults, lab *ioLab) {
 
 	t.Run("reads fail with the errno of the rule", func(t *testing.T) {
 		rule := lab.rule(time.Minute)
-		rule.Read, rule.Write, rule.Errno = true, false, int(unix.ENODATA)
+		rule.Read = true
+		rule.Write = false
+		rule.Errno = int(unix.ENODATA)
 		setIO(t, f, "r", rule)
 		require.Equal(t, fmt.Sprintf("50 %d", int(unix.ENODATA)), lab.target.ask(t, "read %s 50", lab.victim))
 		require.Equal(t, "0 0", lab.target.ask(t, "write %s 50", lab.victim))
@@ -133,11 +136,28 @@ func testIONames(t *testing.T, f *IOFaults, lab *ioLab) {
 		choose func(*change.IORule)
 		fail   []string
 	}{
-		"no space":       {func(r *change.IORule) { r.Create = true }, []string{"make", "mkdir", "write"}},
-		"read-only":      {func(r *change.IORule) { r.OpenToWrite, r.Create, r.Delete, r.Truncate = true, true, true, true }, []string{"open-write", "make", "mkdir", "rename", "delete", "truncate-name"}},
-		"not there":      {func(r *change.IORule) { r.Write, r.Open = false, true }, []string{"open-read", "open-write", "make"}},
-		"locked":         {func(r *change.IORule) { r.Write, r.Delete, r.Truncate = false, true, true }, []string{"rename", "delete", "truncate-name", "truncate"}},
-		"no descriptors": {func(r *change.IORule) { r.Write, r.Descriptors, r.Major, r.Minor = false, true, 0, 0 }, []string{"open-read", "open-write", "make", "socket"}},
+		"no space": {func(r *change.IORule) { r.Create = true }, []string{"make", "mkdir", "write"}},
+		"read-only": {func(r *change.IORule) {
+			r.OpenToWrite = true
+			r.Create = true
+			r.Delete = true
+			r.Truncate = true
+		}, []string{"open-write", "make", "mkdir", "rename", "delete", "truncate-name"}},
+		"not there": {func(r *change.IORule) {
+			r.Write = false
+			r.Open = true
+		}, []string{"open-read", "open-write", "make"}},
+		"locked": {func(r *change.IORule) {
+			r.Write = false
+			r.Delete = true
+			r.Truncate = true
+		}, []string{"rename", "delete", "truncate-name", "truncate"}},
+		"no descriptors": {func(r *change.IORule) {
+			r.Write = false
+			r.Descriptors = true
+			r.Major = 0
+			r.Minor = 0
+		}, []string{"open-read", "open-write", "make", "socket"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rule := lab.rule(time.Minute)
@@ -164,7 +184,11 @@ func testIONames(t *testing.T, f *IOFaults, lab *ioLab) {
 	t.Run("no program starts in the cgroup nor below it", func(t *testing.T) {
 		kerneltest.NewCgroup(t, "io-target/below")
 		rule := lab.rule(time.Minute)
-		rule.Write, rule.Start, rule.Major, rule.Minor, rule.Errno = false, true, 0, 0, int(unix.EACCES)
+		rule.Write = false
+		rule.Start = true
+		rule.Major = 0
+		rule.Minor = 0
+		rule.Errno = int(unix.EACCES)
 		setIO(t, f, "start", rule)
 		for place, want := range map[string]error{"io-target": unix.EACCES, "io-target/below": unix.EACCES, "io-neighbour": nil} {
 			require.ErrorIs(t, startIn(t, place), want, place)
@@ -174,7 +198,9 @@ func testIONames(t *testing.T, f *IOFaults, lab *ioLab) {
 	})
 	t.Run("what is in one folder, and nothing else", func(t *testing.T) {
 		rule := lab.rule(time.Minute)
-		rule.Open, rule.Delete, rule.Inode = true, true, st.Ino
+		rule.Open = true
+		rule.Delete = true
+		rule.Inode = st.Ino
 		setIO(t, f, "folder", rule)
 		for _, verb := range []string{"open-read", "delete"} {
 			require.Equal(t, "3 5", lab.target.ask(t, verb+" %s 3", inside), verb)

@@ -62,9 +62,11 @@ func newIOLab(t *testing.T) *ioLab {
 	for _, path := range []string{lab.victim, lab.other} {
 		require.NoError(t, os.WriteFile(path, make([]byte, 4096), 0o600))
 	}
+
 	var st unix.Stat_t
 	require.NoError(t, unix.Stat(lab.victim, &st))
-	lab.major, lab.minor = unix.Major(st.Dev), unix.Minor(st.Dev)
+	lab.major = unix.Major(st.Dev)
+	lab.minor = unix.Minor(st.Dev)
 	return lab
 }
 
@@ -102,7 +104,8 @@ func startIOPeer(t *testing.T, role, cgroup string, env ...string) *ioPeer {
 	require.NoError(t, err)
 	out, err := p.cmd.StdoutPipe()
 	require.NoError(t, err)
-	p.in, p.out = in, bufio.NewReader(out)
+	p.in = in
+	p.out = bufio.NewReader(out)
 	if cgroup == "" {
 		require.NoError(t, dbserver.Launch(p.cmd.Start))
 	} else {
@@ -110,6 +113,7 @@ func startIOPeer(t *testing.T, role, cgroup string, env ...string) *ioPeer {
 		p.cgroup = dbserver.CgroupID(t, dir)
 		require.NoError(t, dbserver.Launch(func() error { return kerneltest.StartInCgroup(dir, p.cmd) }))
 	}
+
 	t.Cleanup(func() {
 		_ = p.cmd.Process.Kill()
 		_ = p.cmd.Wait()
@@ -163,6 +167,7 @@ func ioWorker() {
 			fmt.Println(tally(n, func() error { return call(path) }))
 			continue
 		}
+
 		file, err := os.OpenFile(path, os.O_RDWR, 0)
 		if err != nil {
 			fmt.Println(err)
@@ -266,7 +271,8 @@ func ioCall(verb string, file *os.File) error {
 	case "fallocate":
 		return unix.Fallocate(fd, 0, 0, 4096)
 	case "copy":
-		from, to := int64(0), int64(2048)
+		from := int64(0)
+		to := int64(2048)
 		_, err := unix.CopyFileRange(fd, &from, fd, &to, 512, 0)
 		return err
 	case "fsync":
@@ -346,7 +352,9 @@ func ioAgent() {
 	r := change.IORule{Write: true, Errno: int(unix.EIO), PPM: 1_000_000, Deadline: kernel.BootTime() + time.Minute}
 	_, err := fmt.Sscan(os.Getenv("MOORING_TEST_IO_RULE"), &r.CgroupID, &r.Major, &r.Minor, &r.Inode)
 	if r.Inode != 0 {
-		r.Write, r.Alter, r.Errno = false, true, 0
+		r.Write = false
+		r.Alter = true
+		r.Errno = 0
 	}
 	if err == nil {
 		var f *IOFaults

@@ -25,17 +25,50 @@ func TestIORuleEncoding(t *testing.T) {
 	t.Run("a rule survives the way to the kernel and back", func(t *testing.T) {
 		for _, edit := range []func(*change.IORule){
 			func(*change.IORule) {},
-			func(r *change.IORule) { r.Read, r.Write = true, false },
+			func(r *change.IORule) {
+				r.Read = true
+				r.Write = false
+			},
 			func(r *change.IORule) { r.Read = true },
-			func(r *change.IORule) { r.Major, r.Minor = 4095, 1<<20-1 },
-			func(r *change.IORule) { r.Errno, r.PPM = 4095, 1 },
+			func(r *change.IORule) {
+				r.Major = 4095
+				r.Minor = 1<<20 - 1
+			},
+			func(r *change.IORule) {
+				r.Errno = 4095
+				r.PPM = 1
+			},
 			func(r *change.IORule) { r.Place = 2*change.Places - 1 },
 			func(r *change.IORule) { r.CgroupID = 1<<63 + 5 },
-			func(r *change.IORule) { r.Open, r.Create, r.Inode = true, true, 1<<40 },
-			func(r *change.IORule) { r.OpenToWrite, r.Delete, r.Truncate = true, true, true },
-			func(r *change.IORule) { r.Write, r.Descriptors, r.Major, r.Minor = false, true, 0, 0 },
-			func(r *change.IORule) { r.Write, r.Alter, r.Errno, r.Inode = false, true, 0, 5 },
-			func(r *change.IORule) { r.Write, r.Alter, r.Numbered, r.Errno, r.Inode = false, true, true, 0, 5 },
+			func(r *change.IORule) {
+				r.Open = true
+				r.Create = true
+				r.Inode = 1 << 40
+			},
+			func(r *change.IORule) {
+				r.OpenToWrite = true
+				r.Delete = true
+				r.Truncate = true
+			},
+			func(r *change.IORule) {
+				r.Write = false
+				r.Descriptors = true
+				r.Major = 0
+				r.Minor = 0
+			},
+			func(r *change.IORule) {
+				r.Write = false
+				r.Alter = true
+				r.Errno = 0
+				r.Inode = 5
+			},
+			func(r *change.IORule) {
+				r.Write = false
+				r.Alter = true
+				r.Numbered = true
+				r.Errno = 0
+				r.Inode = 5
+			},
 		} {
 			r := validIORule()
 			edit(&r)
@@ -63,17 +96,39 @@ func TestIORuleRefused(t *testing.T) {
 		edit func(*change.IORule)
 		want string
 	}{
-		"no cgroup":                {func(r *change.IORule) { r.CgroupID = 0 }, "no cgroup id"},
-		"no device":                {func(r *change.IORule) { r.Major, r.Minor = 0, 0 }, "requires a device"},
-		"major too large":          {func(r *change.IORule) { r.Major = 4096 }, "device 4096:260"},
-		"minor too large":          {func(r *change.IORule) { r.Minor = 1 << 20 }, "device 253:1048576"},
-		"a place too many":         {func(r *change.IORule) { r.Place = 2 * change.Places }, "invalid slot 8"},
-		"no operation":             {func(r *change.IORule) { r.Write = false }, "no operation is selected"},
-		"a device for descriptors": {func(r *change.IORule) { r.Write, r.Descriptors = false, true }, "must not have one"},
-		"more than descriptors":    {func(r *change.IORule) { r.Descriptors, r.Major, r.Minor = true, 0, 0 }, "cannot select other operations"},
-		"more than altered reads":  {func(r *change.IORule) { r.Alter, r.Errno, r.Inode = true, 0, 5 }, "cannot have other operations or an errno"},
-		"altered reads that fail":  {func(r *change.IORule) { r.Write, r.Alter, r.Inode = false, true, 5 }, "cannot have other operations or an errno"},
-		"altered reads everywhere": {func(r *change.IORule) { r.Write, r.Alter, r.Errno = false, true, 0 }, "requires a directory"},
+		"no cgroup": {func(r *change.IORule) { r.CgroupID = 0 }, "no cgroup id"},
+		"no device": {func(r *change.IORule) {
+			r.Major = 0
+			r.Minor = 0
+		}, "requires a device"},
+		"major too large":  {func(r *change.IORule) { r.Major = 4096 }, "device 4096:260"},
+		"minor too large":  {func(r *change.IORule) { r.Minor = 1 << 20 }, "device 253:1048576"},
+		"a place too many": {func(r *change.IORule) { r.Place = 2 * change.Places }, "invalid slot 8"},
+		"no operation":     {func(r *change.IORule) { r.Write = false }, "no operation is selected"},
+		"a device for descriptors": {func(r *change.IORule) {
+			r.Write = false
+			r.Descriptors = true
+		}, "must not have one"},
+		"more than descriptors": {func(r *change.IORule) {
+			r.Descriptors = true
+			r.Major = 0
+			r.Minor = 0
+		}, "cannot select other operations"},
+		"more than altered reads": {func(r *change.IORule) {
+			r.Alter = true
+			r.Errno = 0
+			r.Inode = 5
+		}, "cannot have other operations or an errno"},
+		"altered reads that fail": {func(r *change.IORule) {
+			r.Write = false
+			r.Alter = true
+			r.Inode = 5
+		}, "cannot have other operations or an errno"},
+		"altered reads everywhere": {func(r *change.IORule) {
+			r.Write = false
+			r.Alter = true
+			r.Errno = 0
+		}, "requires a directory"},
 		"numbered files that fail": {func(r *change.IORule) { r.Numbered = true }, "only a corruption rule"},
 		"a path not found yet":     {func(r *change.IORule) { r.Path = "/data/pg_wal" }, `"/data/pg_wal" has not been resolved`},
 		"no errno":                 {func(r *change.IORule) { r.Errno = 0 }, "errno 0"},
@@ -89,6 +144,7 @@ func TestIORuleRefused(t *testing.T) {
 			require.ErrorContains(t, (&IOFaults{}).Set("u", r), tc.want)
 		})
 	}
+
 	t.Run("the root cgroup", func(t *testing.T) {
 		r := validIORule()
 		r.CgroupID = 1

@@ -40,7 +40,11 @@ func TestOnlyFaultsLoadProgramsThatWriteUserMemory(t *testing.T) {
 	}
 	require.Zero(t, writers())
 	corrupting := failing
-	corrupting.Place, corrupting.Write, corrupting.Errno, corrupting.Alter, corrupting.Inode = 1, false, 0, true, 2
+	corrupting.Place = 1
+	corrupting.Write = false
+	corrupting.Errno = 0
+	corrupting.Alter = true
+	corrupting.Inode = 2
 	require.NoError(t, f.Set("corrupting", corrupting))
 	require.Equal(t, 2, writers())
 	require.NoError(t, f.Clear("corrupting"))

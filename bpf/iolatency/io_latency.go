@@ -73,6 +73,7 @@ func OpenIOLatency(dir string) (*IOLatency, error) {
 	if err := rlimit.RemoveMemlock(); err != nil {
 		return nil, fmt.Errorf("raise limit of locked memory: %w", err)
 	}
+
 	t := &IOLatency{watched: map[uint64]IOWatch{}}
 	t.block, t.fsync = t.load()
 	block, fsync := ioProgramNames()
@@ -82,6 +83,7 @@ func OpenIOLatency(dir string) (*IOLatency, error) {
 	if t.block == nil {
 		t.block = t.verifyBlock(dir)
 	}
+
 	if t.fsync == nil {
 		t.fsync = t.attach(fsync...)
 	}
@@ -91,6 +93,7 @@ func OpenIOLatency(dir string) (*IOLatency, error) {
 	if t.fsync != nil {
 		t.fsync = t.openSyncCalls(t.fsync)
 	}
+
 	if t.block != nil && t.fsync != nil {
 		return nil, errors.Join(fmt.Errorf("block: %w", t.block), fmt.Errorf("fsync: %w", t.fsync), t.Close())
 	}
@@ -113,7 +116,9 @@ func (t *IOLatency) FsyncMode() probe.Mode {
 
 // ioProgramNames returns the names of the block programs and of the fsync programs.
 func ioProgramNames() (block, fsync []string) {
-	return []string{"on_rq_issue", "on_rq_complete"}, []string{"on_sync", "on_synced", "on_datasync", "on_datasynced", "on_io_fork", "on_io_exit"}
+	return []string{"on_rq_issue", "on_rq_complete"}, []string{
+		"on_sync", "on_synced", "on_datasync", "on_datasynced", "on_io_fork", "on_io_exit",
+	}
 }
 
 // load loads the block and fsync programs, or the set that the kernel accepts. It returns an error for
@@ -182,10 +187,12 @@ func queueFirst() (uint8, error) {
 		return 0, kernel.ExplainBTF(err, errors.New("this kernel has no BTF, so disk requests are not timed: "+
 			"use the fsync latency instead, or upgrade to Linux 5.10 or later with CONFIG_DEBUG_INFO_BTF"))
 	}
+
 	var bio *btf.Struct
 	if err := types.TypeByName("bio", &bio); err != nil {
 		return 0, fmt.Errorf("find bio in the kernel's BTF: %w", err)
 	}
+
 	charged := false
 	for _, m := range bio.Members {
 		charged = charged || m.Name == "bi_blkg"
@@ -193,18 +200,22 @@ func queueFirst() (uint8, error) {
 	if !charged {
 		return 0, errors.New("this kernel does not charge block requests to cgroups (CONFIG_BLK_CGROUP)")
 	}
+
 	var def *btf.Typedef
 	if err := types.TypeByName("btf_trace_block_rq_issue", &def); err != nil {
 		return 0, fmt.Errorf("find tracepoint block_rq_issue in the kernel's BTF: %w", err)
 	}
+
 	pointer, ok := btf.UnderlyingType(def.Type).(*btf.Pointer)
 	if !ok {
 		return 0, errors.New("tracepoint block_rq_issue has no prototype in the kernel's BTF")
 	}
+
 	proto, ok := pointer.Target.(*btf.FuncProto)
 	if !ok {
 		return 0, errors.New("tracepoint block_rq_issue has no prototype in the kernel's BTF")
 	}
+
 	switch len(proto.Params) { // the first parameter is internal to the kernel
 	case 2:
 		return 0, nil
@@ -228,10 +239,12 @@ func (t *IOLatency) Set(watch map[uint64]IOWatch) error {
 			}
 		}
 	}
+
 	before := t.watched
 	t.watched = map[uint64]IOWatch{}
 	for id, w := range watch {
-		w.Block, w.Fsync = w.Block && t.block == nil, w.Fsync && t.fsync == nil
+		w.Block = w.Block && t.block == nil
+		w.Fsync = w.Fsync && t.fsync == nil
 		for kind, on := range w.kinds() {
 			if !on || before[id].kinds()[kind] {
 				continue
@@ -284,6 +297,7 @@ func (t *IOLatency) read(key ioLatencyIoKey) (probe.Operation, error) {
 		if kernel.Sum(h.Classic[:]) != kernel.Sum(h.Native[:]) {
 			continue // the kernel updated the histogram during the copy
 		}
+
 		op := probe.Operation{
 			Count: kernel.Sum(h.Classic[:]), SumNanoseconds: h.Sum,
 			Classic: append([]uint64(nil), h.Classic[:]...), Native: map[int]uint64{},
@@ -369,6 +383,7 @@ func (t *IOLatency) verifyFsync() error {
 	if err := t.Set(map[uint64]IOWatch{self: {Fsync: true, PIDs: []int{os.Getpid()}}}); err != nil {
 		return err
 	}
+
 	syncErr := unix.Fsync(fd)
 	ops, err := t.Read(self)
 	if err := errors.Join(syncErr, err, t.Set(nil)); err != nil {
@@ -386,6 +401,7 @@ func (t *IOLatency) verifyBlock(dir string) error {
 	if err != nil {
 		return fmt.Errorf("verify: %w", err)
 	}
+
 	// Create and unlink the file, because some file systems do not support O_TMPFILE.
 	f, err := os.CreateTemp(dir, ".check-*")
 	if err != nil {
@@ -395,12 +411,14 @@ func (t *IOLatency) verifyBlock(dir string) error {
 	if err := os.Remove(f.Name()); err != nil {
 		return fmt.Errorf("verify: remove a file: %w", err)
 	}
+
 	if _, err := f.Write(make([]byte, 4096)); err != nil {
 		return fmt.Errorf("verify: write a file in %q: %w", dir, err)
 	}
 	if err := f.Sync(); err != nil {
 		return fmt.Errorf("verify: sync a file in %q: %w", dir, err)
 	}
+
 	after, err := readIOCounter(t.coll, 0)
 	if err != nil {
 		return fmt.Errorf("verify: %w", err)

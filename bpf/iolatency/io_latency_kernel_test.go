@@ -29,7 +29,8 @@ func TestIOLatency(t *testing.T) {
 	require.NoError(t, timer.Block())
 	require.NoError(t, timer.Fsync())
 	require.Equal(t, probe.ModeFentry, timer.FsyncMode())
-	target, neighbour := dbserver.Cgroup(t), dbserver.Cgroup(t)
+	target := dbserver.Cgroup(t)
+	neighbour := dbserver.Cgroup(t)
 	id := dbserver.CgroupID(t, target)
 	watch := map[uint64]IOWatch{id: {Block: true, Fsync: true}}
 	require.NoError(t, timer.Set(watch))
@@ -51,7 +52,8 @@ func TestIOLatency(t *testing.T) {
 		require.Equal(t, uint64(52), ioCounts(t, timer, id)["fsync"].Count)
 	})
 	t.Run("reads are those of io.stat", func(t *testing.T) {
-		before, stat := ioCounts(t, timer, id)["read"], ioStatReads(t, target)
+		before := ioCounts(t, timer, id)["read"]
+		stat := ioStatReads(t, target)
 		took := dd(t, target, "if="+file, "of=/dev/null", "bs=4k", "count=100", "iflag=direct")
 		after := ioCounts(t, timer, id)["read"]
 		require.Equal(t, ioStatReads(t, target)-stat, after.Count-before.Count)

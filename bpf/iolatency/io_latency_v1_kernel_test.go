@@ -19,7 +19,9 @@ func TestV1BlockLatencyOfALogicalVolume(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, timer.Close()) })
 	require.NoError(t, timer.Block())
-	target, child, neighbor := kerneltest.NewCgroup(t, "latency"), kerneltest.NewCgroup(t, "latency/child"), kerneltest.NewCgroup(t, "latency-neighbor")
+	target := kerneltest.NewCgroup(t, "latency")
+	child := kerneltest.NewCgroup(t, "latency/child")
+	neighbor := kerneltest.NewCgroup(t, "latency-neighbor")
 	file := filepath.Join(dbserver.NewVolume(t, "latency").Mount, "file")
 	require.NoError(t, os.WriteFile(file, make([]byte, 20*4096), 0o600))
 	run := func(cgroup string, args ...string) {

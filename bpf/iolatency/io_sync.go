@@ -94,6 +94,7 @@ func (t *IOLatency) attachSyncCalls() error {
 	if t.FsyncMode() != probe.ModeTracepoint || len(t.calls) > 0 {
 		return nil
 	}
+
 	for hook, program := range syncHooks() {
 		group, event, _ := strings.Cut(hook, "/")
 		l, err := link.Tracepoint(group, event, t.syncs.Programs[program], nil)
@@ -119,11 +120,13 @@ func (t *IOLatency) followProcesses() error {
 	if t.fsync != nil {
 		return nil
 	}
+
 	m := t.syncs.Maps["io_processes"]
 	known, err := kernel.Contents[uint32, uint64](m)
 	if err != nil {
 		return err
 	}
+
 	for pid, server := range known {
 		if _, ok := t.watched[server]; ok {
 			continue
@@ -132,6 +135,7 @@ func (t *IOLatency) followProcesses() error {
 			return fmt.Errorf("forget process %d: %w", pid, err)
 		}
 	}
+
 	for server, w := range t.watched {
 		for _, pid := range w.PIDs {
 			if known[uint32(pid)] == server {
@@ -144,6 +148,7 @@ func (t *IOLatency) followProcesses() error {
 			if (kernel.ProcFS{Root: "/proc"}).Alive(pid) {
 				continue
 			}
+
 			if err := m.Delete(uint32(pid)); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 				return fmt.Errorf("forget process %d: %w", pid, err)
 			}

@@ -33,7 +33,8 @@ func openSyncCallTimer(t testing.TB) *IOLatency {
 func TestFsyncBySystemCalls(t *testing.T) {
 	timer := openSyncCallTimer(t)
 	require.Empty(t, timer.calls, "while there is no server nobody pays")
-	target, neighbour := dbserver.Cgroup(t), dbserver.Cgroup(t)
+	target := dbserver.Cgroup(t)
+	neighbour := dbserver.Cgroup(t)
 	id := dbserver.CgroupID(t, target)
 	require.NoError(t, timer.Set(map[uint64]IOWatch{id: {Fsync: true, Block: true}}))
 	file := filepath.Join(t.TempDir(), "file")
@@ -79,15 +80,18 @@ func TestFsyncBySystemCalls(t *testing.T) {
 func fsyncsOfProcesses(t *testing.T, timer *IOLatency) {
 	dir := t.TempDir()
 	script := fmt.Sprintf("read go; for i in 1 2 3; do dd if=/dev/zero of=%s/$i bs=4k count=1 conv=fsync; done", dir)
-	server, neighbour := exec.Command("sh", "-c", script), exec.Command("sh", "-c", script)
+	server := exec.Command("sh", "-c", script)
+	neighbour := exec.Command("sh", "-c", script)
 	gates := map[*exec.Cmd]*os.File{}
 	for _, cmd := range []*exec.Cmd{server, neighbour} {
 		in, gate, err := os.Pipe()
 		require.NoError(t, err)
-		cmd.Stdin, gates[cmd] = in, gate
+		gates[cmd] = gate
+		cmd.Stdin = in
 		require.NoError(t, cmd.Start())
 		require.NoError(t, in.Close())
 	}
+
 	id := IOServer(server.Process.Pid)
 	require.NoError(t, timer.Set(map[uint64]IOWatch{id: {Fsync: true, Block: true, PIDs: []int{server.Process.Pid}}}))
 	for cmd, gate := range gates {
@@ -95,6 +99,7 @@ func fsyncsOfProcesses(t *testing.T, timer *IOLatency) {
 		require.NoError(t, errors.Join(err, gate.Close()))
 		require.NoError(t, cmd.Wait())
 	}
+
 	require.Equal(t, uint64(3), ioCounts(t, timer, id)["fsync"].Count)
 	left, err := kernel.Contents[uint32, uint64](timer.syncs.Maps["io_processes"])
 	require.NoError(t, err)
@@ -110,6 +115,7 @@ func BenchmarkSystemCall(b *testing.B) {
 			if timed {
 				require.NoError(b, timer.Set(map[uint64]IOWatch{1: {Fsync: true}}))
 			}
+
 			const calls = 1000
 			fastest := time.Duration(math.MaxInt64)
 			for b.Loop() {

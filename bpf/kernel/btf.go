@@ -29,13 +29,15 @@ func Types() *btf.Cache {
 		t.forget.Reset(kernelTypesTTL)
 		return t.cache
 	}
+
 	cache := btf.NewCache()
 	t.cache = cache
 	t.forget = time.AfterFunc(kernelTypesTTL, func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if t.cache == cache {
-			t.cache, t.forget = nil, nil // this function refers to the cache too
+			t.cache = nil
+			t.forget = nil // this function refers to the cache too
 		}
 	})
 	return cache
@@ -49,7 +51,8 @@ func ForgetTypes() {
 	defer t.mu.Unlock()
 	if t.cache != nil {
 		t.forget.Stop()
-		t.cache, t.forget = nil, nil
+		t.cache = nil
+		t.forget = nil
 	}
 }
 

@@ -15,9 +15,14 @@ func TestKernelTypesAreSharedForAWhile(t *testing.T) {
 	if kernelTypes.forget != nil {
 		kernelTypes.forget.Stop()
 	}
-	kernelTypes.cache, kernelTypes.forget = nil, nil
+
+	kernelTypes.cache = nil
+	kernelTypes.forget = nil
 	synctest.Test(t, func(t *testing.T) {
-		defer func() { kernelTypes.cache, kernelTypes.forget = nil, nil }()
+		defer func() {
+			kernelTypes.cache = nil
+			kernelTypes.forget = nil
+		}()
 		first := Types()
 		time.Sleep(kernelTypesTTL - time.Second)
 		require.Same(t, first, Types())

@@ -39,26 +39,32 @@ func ReadImage(file io.ReaderAt) (*Image, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	h := head[0]
 	if string(h.Ident[:elf.EI_VERSION]) != elf.ELFMAG+string([]byte{byte(elf.ELFCLASS64), byte(elf.ELFDATA2LSB)}) {
 		return nil, errors.New("not a 64-bit library")
 	}
+
 	sections, err := table[elf.Section64](file, h.Shoff, uint64(h.Shnum), maxELFHeaders)
 	if err != nil {
 		return nil, fmt.Errorf("read its sections: %w", err)
 	}
+
 	segments, err := table[elf.Prog64](file, h.Phoff, uint64(h.Phnum), maxELFHeaders)
 	if err != nil {
 		return nil, fmt.Errorf("read its segments: %w", err)
 	}
+
 	i := slices.IndexFunc(sections, func(s elf.Section64) bool { return elf.SectionType(s.Type) == elf.SHT_DYNSYM })
 	if i < 0 || int(sections[i].Link) >= len(sections) {
 		return nil, errors.New("the library exports no symbols")
 	}
+
 	symbols, err := table[elf.Sym64](file, sections[i].Off, sections[i].Size/elf.Sym64Size, maxELFSymbols)
 	if err != nil {
 		return nil, fmt.Errorf("read its symbols: %w", err)
 	}
+
 	text := sections[sections[i].Link]
 	names, err := table[byte](file, text.Off, text.Size, maxELFNameBytes)
 	if err != nil {
@@ -74,6 +80,7 @@ func Functions(file io.ReaderAt, prefix string) (map[string]uint64, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	found := map[string]uint64{}
 	for _, s := range m.symbols {
 		name := nameAt(m.names, s.Name)
@@ -82,7 +89,8 @@ func Functions(file io.ReaderAt, prefix string) (map[string]uint64, error) {
 			continue
 		}
 		for _, p := range m.segments {
-			if elf.ProgType(p.Type) == elf.PT_LOAD && elf.ProgFlag(p.Flags)&elf.PF_X != 0 && s.Value >= p.Vaddr && s.Value-p.Vaddr < p.Filesz {
+			if elf.ProgType(p.Type) == elf.PT_LOAD && elf.ProgFlag(p.Flags)&elf.PF_X != 0 && s.Value >= p.Vaddr &&
+				s.Value-p.Vaddr < p.Filesz {
 				found[name] = s.Value - p.Vaddr + p.Off
 			}
 		}

@@ -37,29 +37,38 @@ func (m *Image) Stub(function string) (uint64, error) {
 	if symbol == 0 {
 		return 0, fmt.Errorf("the program does not import %s from a library", function)
 	}
+
 	slots, err := m.slots(symbol)
 	if err != nil {
 		return 0, err
 	}
-	jump := map[elf.Machine]func([]byte, uint64) uint64{elf.EM_X86_64: jumpOnAMD64, elf.EM_AARCH64: jumpOnARM64}[elf.Machine(m.head.Machine)]
+
+	jump := map[elf.Machine]func([]byte, uint64) uint64{
+		elf.EM_X86_64:  jumpOnAMD64,
+		elf.EM_AARCH64: jumpOnARM64,
+	}[elf.Machine(m.head.Machine)]
 	if jump == nil || int(m.head.Shstrndx) >= len(m.sections) {
 		return 0, errors.New("the program is for another architecture, or has no section names")
 	}
+
 	text := m.sections[m.head.Shstrndx]
 	names, err := table[byte](m.file, text.Off, text.Size, maxELFNameBytes)
 	if err != nil {
 		return 0, fmt.Errorf("read the section names: %w", err)
 	}
+
 	for _, name := range []string{".plt.sec", ".plt.got", ".plt"} {
 		i := slices.IndexFunc(m.sections, func(s elf.Section64) bool { return nameAt(names, s.Name) == name })
 		if i < 0 {
 			continue
 		}
+
 		s := m.sections[i]
 		code, err := table[byte](m.file, s.Off, s.Size, maxPLTBytes)
 		if err != nil {
 			return 0, fmt.Errorf("read its stubs: %w", err)
 		}
+
 		// Entries have 8, 16 or 24 bytes.
 		for at := 0; at < len(code); at += 8 {
 			if slot := jump(code[at:], s.Addr+uint64(at)); slot != 0 && slices.Contains(slots, slot) {
@@ -78,10 +87,12 @@ func (m *Image) slots(symbol int) ([]uint64, error) {
 		if elf.SectionType(s.Type) != elf.SHT_RELA || elf.SectionFlag(s.Flags)&elf.SHF_ALLOC == 0 {
 			continue
 		}
+
 		relocations, err := table[elf.Rela64](m.file, s.Off, s.Size/uint64(binary.Size(elf.Rela64{})), left)
 		if err != nil {
 			return nil, fmt.Errorf("read its relocations: %w", err)
 		}
+
 		left -= uint64(len(relocations))
 		for _, r := range relocations {
 			// There is usually one slot, and more if the program takes the function's address.
@@ -109,15 +120,19 @@ func jumpOnAMD64(code []byte, address uint64) uint64 {
 // preceded by "bti c".
 func jumpOnARM64(code []byte, address uint64) uint64 {
 	if rest, marked := bytes.CutPrefix(code, []byte{0x5f, 0x24, 0x03, 0xd5}); marked {
-		code, address = rest, address+4
+		code = rest
+		address = address + 4
 	}
 	if len(code) < 8 {
 		return 0
 	}
-	adrp, ldr := binary.LittleEndian.Uint32(code), binary.LittleEndian.Uint32(code[4:])
+
+	adrp := binary.LittleEndian.Uint32(code)
+	ldr := binary.LittleEndian.Uint32(code[4:])
 	if adrp&0x9f00001f != 0x90000010 || ldr&0xffc003ff != 0xf9400211 {
 		return 0
 	}
+
 	// The immediate is a signed 21-bit value: its high 19 bits start at bit 5, and its low 2 bits at bit
 	// 29.
 	pages := int64(int32(adrp<<8)>>13)<<2 | int64(adrp>>29&3)

@@ -34,7 +34,10 @@ func TestAStubTellsItsSlot(t *testing.T) {
 }
 
 func TestAProgramWithoutAStubHasNoPlaceForAProbe(t *testing.T) {
-	m, err := ReadImage(kerneltest.NewLibrary().File(func(l *kerneltest.Library) { l.Head.Machine, l.Head.Shstrndx = 62, 2 }))
+	m, err := ReadImage(kerneltest.NewLibrary().File(func(l *kerneltest.Library) {
+		l.Head.Machine = 62
+		l.Head.Shstrndx = 2
+	}))
 	require.NoError(t, err)
 	_, err = m.Stub("SSL_free")
 	require.ErrorContains(t, err, "without a PLT stub")

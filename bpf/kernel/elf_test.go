@@ -30,17 +30,21 @@ func TestInvalidLibraryAllocatesLittle(t *testing.T) {
 		"symbols beyond this file":  {func(l *kerneltest.Library) { l.Sections[1].Off = math.MaxInt64 }, "read its symbols"},
 		"names of no section":       {func(l *kerneltest.Library) { l.Sections[1].Link = 3 }, "exports no symbols"},
 		"no symbols":                {func(l *kerneltest.Library) { l.Sections[1].Type = 0 }, "exports no symbols"},
-		"32 bits":                   {func(l *kerneltest.Library) { l.Head.Ident[elf.EI_CLASS] = byte(elf.ELFCLASS32) }, "not a 64-bit library"},
+		"32 bits": {
+			func(l *kerneltest.Library) { l.Head.Ident[elf.EI_CLASS] = byte(elf.ELFCLASS32) }, "not a 64-bit library",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Functions(kerneltest.NewLibrary().File(c.spoil), "SSL_")
 			require.ErrorContains(t, err, c.says)
 		})
 	}
+
 	_, err := Functions(strings.NewReader("#!/bin/sh"), "SSL_")
 	require.Error(t, err)
 	l := kerneltest.NewLibrary()
-	l.Symbols[1].Name, l.Names = 1<<31, l.Names+strings.Repeat("x", 1<<20)
+	l.Symbols[1].Name = 1 << 31
+	l.Names = l.Names + strings.Repeat("x", 1<<20)
 	l.Symbols[2].Name = uint32(len(l.Names) - 1<<19)
 	found, err := Functions(l.File(nil), "")
 	require.NoError(t, err)

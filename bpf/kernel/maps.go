@@ -25,17 +25,20 @@ const BatchSize = 128
 // are added or deleted concurrently may be missed.
 func Each[K comparable, V any](m *ebpf.Map, f func(K, *V)) error {
 	size := min(BatchSize, m.MaxEntries())
-	keys, values := make([]K, size), make([]V, size)
+	keys := make([]K, size)
+	values := make([]V, size)
 	var cursor ebpf.MapBatchCursor
 	for {
 		n, err := m.BatchLookup(&cursor, keys, values, nil)
 		if errors.Is(err, ebpf.ErrNotSupported) {
 			return eachByKey(m, f)
 		}
+
 		last := errors.Is(err, ebpf.ErrKeyNotExist)
 		if err != nil && !last {
 			return fmt.Errorf("read %s: %w", m, err)
 		}
+
 		for i := range n {
 			f(keys[i], &values[i])
 		}
@@ -58,6 +61,7 @@ func eachByKey[K comparable, V any](m *ebpf.Map, f func(K, *V)) error {
 	if err := it.Err(); err != nil && !errors.Is(err, ebpf.ErrIterationAborted) {
 		return fmt.Errorf("read %s: %w", m, err)
 	}
+
 	for k, v := range all {
 		f(k, &v)
 	}

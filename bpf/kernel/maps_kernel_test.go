@@ -26,6 +26,7 @@ func TestEachEntryOfAMap(t *testing.T) {
 				want[k] = uint64(k) + 7
 				require.NoError(t, m.Put(k, want[k]))
 			}
+
 			got := map[uint32]uint64{}
 			require.NoError(t, read(m, func(k uint32, v *uint64) {
 				require.NotContains(t, got, k)

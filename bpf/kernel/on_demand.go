@@ -38,7 +38,10 @@ func Create(m *ebpf.Map, key, value any) error {
 
 // reclaim frees memory in the caller's cgroup by allocating and releasing it.
 func reclaim() error {
-	const size, flags = 1 << 20, unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_POPULATE
+	const (
+		size  = 1 << 20
+		flags = unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_POPULATE
+	)
 	memory, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, flags)
 	if err != nil {
 		return fmt.Errorf("reclaim memory: %w", err)

@@ -42,6 +42,7 @@ func (p ProcFS) Children(pid int) ([]int, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the children of process %d (CONFIG_PROC_CHILDREN): %w", pid, err)
 	}
+
 	var all []int
 	for _, word := range strings.Fields(string(text)) {
 		child, err := strconv.Atoi(word)

@@ -26,6 +26,7 @@ func RunTimes(all map[string]time.Duration, prefix string, c *ebpf.Collection) e
 	if c == nil {
 		return nil
 	}
+
 	for name, program := range c.Programs {
 		stats, err := program.Stats()
 		if err != nil {

@@ -22,7 +22,8 @@ func MountTracefs() error {
 			return nil
 		}
 	}
-	if err := unix.Mount("tracefs", path, "tracefs", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, ""); err != nil && !errors.Is(err, unix.EBUSY) { // EBUSY: mounted concurrently
+	if err := unix.Mount("tracefs", path, "tracefs", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC,
+		""); err != nil && !errors.Is(err, unix.EBUSY) { // EBUSY: mounted concurrently
 		return fmt.Errorf("mount tracefs at %s: %w", path, err)
 	}
 	return nil
@@ -54,16 +55,19 @@ func fieldOffset(r io.Reader, name string) (uint32, error) {
 		if len(parts) < 2 || !strings.HasSuffix(parts[0], " "+name) {
 			continue
 		}
+
 		text, ok := strings.CutPrefix(strings.TrimSpace(parts[1]), "offset:")
 		if !ok {
 			continue
 		}
+
 		offset, err := strconv.ParseUint(text, 10, 16)
 		if err != nil {
 			return 0, fmt.Errorf("offset of field %s: %w", name, err)
 		}
 		return uint32(offset), nil
 	}
+
 	if err := lines.Err(); err != nil {
 		return 0, fmt.Errorf("read event format: %w", err)
 	}

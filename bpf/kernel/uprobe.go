@@ -35,10 +35,12 @@ func onDisk(fd int) error {
 	if st.Mode&unix.S_IFMT != unix.S_IFREG {
 		return errors.New("not a regular file")
 	}
+
 	var fs unix.Statfs_t
 	if err := unix.Fstatfs(fd, &fs); err != nil {
 		return err
 	}
+
 	switch uint32(fs.Type) {
 	case unix.NFS_SUPER_MAGIC, unix.FUSE_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC, unix.SMB_SUPER_MAGIC,
 		unix.V9FS_MAGIC, unix.AFS_SUPER_MAGIC, unix.AFS_FS_MAGIC, unix.CODA_SUPER_MAGIC, unix.CEPH_SUPER_MAGIC:
@@ -62,6 +64,7 @@ func (p ProcFS) CheckUretprobeSafe(pid int) error {
 	if err := unix.Uname(&name); err != nil {
 		return fmt.Errorf("get the kernel release: %w", err)
 	}
+
 	release := unix.ByteSliceToString(name.Release[:])
 	if !seccompBlocksUretprobes(runtime.GOARCH, release) {
 		return nil
@@ -71,7 +74,9 @@ func (p ProcFS) CheckUretprobeSafe(pid int) error {
 			return err
 		}
 	}
-	return fmt.Errorf("on Linux %s, a uretprobe can kill a process that has a seccomp profile: upgrade to 6.12.14, 6.13.3 or later", release)
+
+	return fmt.Errorf(
+		"on Linux %s, a uretprobe can kill a process that has a seccomp profile: upgrade to 6.12.14, 6.13.3 or later", release)
 }
 
 // seccompBlocksUretprobes reports whether the kernel implements uretprobes with a system call that seccomp

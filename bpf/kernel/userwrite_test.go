@@ -33,12 +33,14 @@ func TestProbeCopiesDoNotWriteUserMemory(t *testing.T) {
 		RemoveUserWrites(spec)
 		collect(&after)
 	}
+
 	require.ElementsMatch(t, []string{"on_exit_plain", "on_exit_vector", "on_clock_return"}, before)
 	require.Empty(t, after)
 }
 
 func TestLockdownForbidsUserWrites(t *testing.T) {
-	missing, file := filepath.Join(t.TempDir(), "missing"), filepath.Join(t.TempDir(), "lockdown")
+	missing := filepath.Join(t.TempDir(), "missing")
+	file := filepath.Join(t.TempDir(), "lockdown")
 	require.NoError(t, checkLockdown(missing))
 	for text, want := range map[string]string{
 		"[none] integrity confidentiality\n": "",

@@ -26,6 +26,7 @@ func LimitEgress(procRoot string, id change.NetNamespace, bytesPerSecond int64) 
 	if err != nil {
 		return err
 	}
+
 	var pending []netlink.Link
 	for _, l := range carriers(all) {
 		root, err := ns.root(l.Attrs().Index)
@@ -40,6 +41,7 @@ func LimitEgress(procRoot string, id change.NetNamespace, bytesPerSecond int64) 
 			pending = append(pending, l)
 		}
 	}
+
 	for _, l := range pending {
 		if err := ns.handle.QdiscReplace(tokenBucket(l, uint64(bytesPerSecond))); err != nil {
 			err = fmt.Errorf("limit interface %q (kernel module sch_tbf): %w", l.Attrs().Name, err)

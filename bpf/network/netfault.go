@@ -42,16 +42,19 @@ func (g *netGate) storeSelectors() error {
 			return fmt.Errorf("choose peer %v: %w", p, err)
 		}
 	}
+
 	for _, a := range g.rule.Spared {
 		if err := g.objs.NetPeers.Put(addressKey(netip.PrefixFrom(a, a.BitLen())), peerSpared); err != nil {
 			return fmt.Errorf("spare peer %v: %w", a, err)
 		}
 	}
+
 	for _, p := range g.rule.SparedPorts {
 		if err := g.objs.NetSpared.Put(netfaultNetEndpoint{Address: p.Addr().As16(), Port: uint32(p.Port())}, uint32(1)); err != nil {
 			return fmt.Errorf("spare port %v: %w", p, err)
 		}
 	}
+
 	for _, port := range g.rule.Ports {
 		if err := g.objs.NetPorts.Put(uint32(port), uint32(1)); err != nil {
 			return fmt.Errorf("choose port %d: %w", port, err)

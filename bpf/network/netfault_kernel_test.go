@@ -15,7 +15,8 @@ import (
 func TestProbeNetFaults(t *testing.T) {
 	for name, fire := range map[string]func(context.Context) kernel.Feature{"net-loss": ProbeNetLoss, "net-delay": ProbeNetDelay} {
 		t.Run(name, func(t *testing.T) {
-			links, begun := iproute(t, "ip -o link show"), time.Now()
+			links := iproute(t, "ip -o link show")
+			begun := time.Now()
 			feature := fire(t.Context())
 			t.Log(time.Since(begun), feature.Detail)
 			require.Equal(t, name, feature.Name)

@@ -18,10 +18,13 @@ import (
 
 // The host's end of the veth pair of startLocalPod, and the addresses of both ends in three networks.
 const (
-	hostLink                  = "host0"
-	hostIP, podIP             = "10.77.0.1", "10.77.0.2"
-	secondHostIP, secondPodIP = "10.78.0.1", "10.78.0.2"
-	hostIPv6, podIPv6         = "fd77::1", "fd77::2"
+	hostLink     = "host0"
+	hostIP       = "10.77.0.1"
+	podIP        = "10.77.0.2"
+	secondHostIP = "10.78.0.1"
+	secondPodIP  = "10.78.0.2"
+	hostIPv6     = "fd77::1"
+	podIPv6      = "fd77::2"
 )
 
 // startLocalPod returns a pod whose only interface leads to the test's own namespace.

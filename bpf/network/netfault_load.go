@@ -38,12 +38,14 @@ func rejectsFullBuild(r change.NetRule) func() bool {
 		if known {
 			return rejected
 		}
+
 		_ = rlimit.RemoveMemlock() // loading either build reports the consequence
 		trial := netGate{rule: r}
 		err := trial.loadFull(0)
 		if err == nil {
 			_ = trial.objs.Close() // closing a map or a program cannot fail
 		}
+
 		rejected = err != nil
 		known = !errors.Is(err, unix.ENOMEM) && !errors.Is(err, unix.EMFILE) && !errors.Is(err, unix.ENFILE)
 		return rejected
@@ -73,6 +75,7 @@ func loadGate(r change.NetRule, queue int) (*netGate, error) {
 	if err := checkClassifiers(&r); err != nil {
 		return nil, err
 	}
+
 	g := &netGate{rule: r}
 	load := g.loadFull
 	if isLegacy(&r) {
@@ -92,6 +95,7 @@ func (g *netGate) loadFull(queue int) error {
 	if err != nil {
 		return fmt.Errorf("read embedded object: %w", err)
 	}
+
 	var address [16]uint8
 	copy(address[:], g.rule.DNSAddress.AsSlice())
 	if err := errors.Join(
@@ -102,6 +106,7 @@ func (g *netGate) loadFull(queue int) error {
 	); err != nil {
 		return err
 	}
+
 	if g.rule.Sockets != nil {
 		spec.Maps["net_flows"].MaxEntries = maxFlows
 	}
@@ -113,12 +118,14 @@ func (g *netGate) loadLegacy(queue int) error {
 	if err != nil {
 		return fmt.Errorf("read embedded object: %w", err)
 	}
+
 	g.clock = kernel.UseMonotonicClock(spec)
 	spec.Maps["net_settings"].Contents = []ebpf.MapKV{{Key: uint32(0), Value: settingsOf(&g.rule, queue)}}
 	if g.rule.Sockets != nil {
 		spec.Maps["net_flows"].MaxEntries = maxFlows
 		spec.Maps["net_sockets"].MaxEntries = maxSockets
 	}
+
 	// This build has the same programs and maps, but no variables.
 	return spec.LoadAndAssign(&struct {
 		Programs *netfaultPrograms
@@ -138,6 +145,7 @@ func settingsOf(r *change.NetRule, queue int) netfaultNetRule {
 	if !r.Holds() {
 		s.Lost = r.LossPPM
 	}
+
 	switch {
 	case r.Sockets == nil:
 	case r.Sockets.Version == 1:

@@ -60,18 +60,21 @@ func netemOptions(r change.NetRule, perMicrosecond float64) (netemBand, error) {
 	case !r.Holds() && r.LossPPM == 0 && r.Sent == "" && r.DNSCode == 0 && r.SpoiltPPM == 0 && !r.DNSAddress.IsValid():
 		return netemBand{}, errors.New("network fault: no effect is specified")
 	}
+
 	if _, known := sentCodes[r.Sent]; !known {
 		return netemBand{}, fmt.Errorf("network fault: unknown egress action %q", r.Sent)
 	}
 	if perMicrosecond <= 0 {
 		return netemBand{}, errors.New("network fault: /proc/net/psched does not report the packet scheduler's clock")
 	}
+
 	ticks := func(d time.Duration) float64 {
 		return math.Round(float64(d) / float64(time.Microsecond) * perMicrosecond)
 	}
 	if ticks(r.Delay) > math.MaxUint32 {
 		return netemBand{}, fmt.Errorf("network fault: delay %v is too long for netem", r.Delay)
 	}
+
 	share := func(ppm uint32) uint32 { return uint32(uint64(ppm) * math.MaxUint32 / 1_000_000) }
 	b := netemBand{
 		latency: uint32(ticks(r.Delay)), jitter: uint32(ticks(r.Jitter)), limit: netemLimit, rate: uint64(r.BytesPerSecond),
@@ -105,9 +108,16 @@ func (b netemBand) compare(netem *netlink.Netem) error {
 // qdisc returns the root qdisc of a fault's ifb device.
 func (b netemBand) qdisc(link int) *netlink.Netem {
 	return &netlink.Netem{
-		QdiscAttrs: netlink.QdiscAttrs{LinkIndex: link, Handle: netemHandle, Parent: netlink.HANDLE_ROOT},
-		Latency:    b.latency, Jitter: b.jitter, Loss: b.loss, Duplicate: b.duplicate, CorruptProb: b.corrupt, Rate64: b.rate, Limit: b.limit,
+		QdiscAttrs:  netlink.QdiscAttrs{LinkIndex: link, Handle: netemHandle, Parent: netlink.HANDLE_ROOT},
+		Latency:     b.latency,
+		Jitter:      b.jitter,
+		Loss:        b.loss,
+		Duplicate:   b.duplicate,
+		CorruptProb: b.corrupt,
+		Rate64:      b.rate,
+		Limit:       b.limit,
 		// With a gap of 1, any packet can skip the delay.
-		ReorderProb: b.reorder, Gap: min(b.reorder, 1),
+		ReorderProb: b.reorder,
+		Gap:         min(b.reorder, 1),
 	}
 }

@@ -30,21 +30,25 @@ func nodeAddresses() ([]netip.Addr, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list interfaces: %w", err)
 	}
+
 	var out []netip.Addr
 	for _, l := range links {
 		if l.Attrs().Flags&net.FlagLoopback != 0 || l.Type() == "dummy" {
 			continue
 		}
+
 		all, err := netlink.AddrList(l, netlink.FAMILY_ALL)
 		if err != nil {
 			return nil, fmt.Errorf("list addresses of %q: %w", l.Attrs().Name, err)
 		}
+
 		for _, a := range all {
 			if ip, ok := netip.AddrFromSlice(a.IP); ok {
 				out = append(out, ip.Unmap())
 			}
 		}
 	}
+
 	slices.SortFunc(out, netip.Addr.Compare)
 	return slices.Compact(out), nil
 }

@@ -79,6 +79,7 @@ func (n *NamespaceFaults) inspect(r *change.NetRule) (*namespace, instanceSocket
 	if err := checkClassifiers(r); err != nil {
 		return nil, sockets, err
 	}
+
 	ns, err := enterInstance(n.procRoot, r)
 	if err != nil {
 		return nil, sockets, err
@@ -100,6 +101,7 @@ func (n *NamespaceFaults) Set(r change.NetRule) error {
 	if err := n.activate(r); err != nil || r.Sockets == nil || !isLegacy(&r) {
 		return err
 	}
+
 	// These classifiers recognize a connection by its SYN, so they have missed those that opened meanwhile.
 	ns, sockets, err := n.inspect(&r)
 	if err == nil {
@@ -118,6 +120,7 @@ func (n *NamespaceFaults) activate(r change.NetRule) error {
 	if err != nil {
 		return err
 	}
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if f := n.active[keyOf(&r)]; f != nil {
@@ -127,6 +130,7 @@ func (n *NamespaceFaults) activate(r change.NetRule) error {
 		}
 		return f.renew(kernel.Lease)
 	}
+
 	if err := n.start(ns, r, sockets); err != nil {
 		defer ns.close()
 		return errors.Join(err, ns.remove(&r, time.Now()), n.releaseClass(&r))
@@ -141,6 +145,7 @@ func (n *NamespaceFaults) start(ns *namespace, r change.NetRule, sockets instanc
 	if err := setClassID(r.Sockets); err != nil {
 		return err
 	}
+
 	a, err := ns.install(r)
 	if err != nil {
 		return err
@@ -151,6 +156,7 @@ func (n *NamespaceFaults) start(ns *namespace, r change.NetRule, sockets instanc
 	if err != nil {
 		return errors.Join(err, a.objs.Close())
 	}
+
 	n.active[keyOf(&r)] = &namespaceFault{attachment: a, ns: ns}
 	return nil
 }
@@ -254,6 +260,7 @@ func (n *NamespaceFaults) Remove(r change.NetRule) error {
 		defer f.close()
 		return errors.Join(f.ns.remove(&r, f.shut), n.releaseClass(&r))
 	}
+
 	// If the inode number now belongs to another namespace, there is nothing of this fault to delete.
 	ns, err := findNamespace(n.procRoot, &r)
 	if errors.Is(err, ErrNoNamespace) {

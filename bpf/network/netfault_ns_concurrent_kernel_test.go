@@ -22,8 +22,11 @@ func (p *testPod) leftovers(t *testing.T, n *NamespaceFaults) []string {
 }
 
 func TestNamespaceFaultsEndIndependently(t *testing.T) {
-	pod, n := startLocalPod(t), newNamespaceFaults(t)
-	u, peer, before := pod.path(t, "", podIP), pod.path(t, "", secondPodIP), pod.state(t)
+	pod := startLocalPod(t)
+	n := newNamespaceFaults(t)
+	u := pod.path(t, "", podIP)
+	peer := pod.path(t, "", secondPodIP)
+	before := pod.state(t)
 	wide := inject(t, n, pod.rule(change.NetRule{Delay: faultDelay, Ports: append(u.ports(), peer.ports()...)}))
 	narrow := inject(t, n, pod.rule(change.NetRule{Place: 1, Delay: 3 * faultDelay, Peers: prefixes(secondHostIP + "/32")}))
 	require.Empty(t, pod.leftovers(t, n))
@@ -60,8 +63,10 @@ func TestNamespaceFaultsEndIndependently(t *testing.T) {
 }
 
 func TestNamespaceFaultsCombine(t *testing.T) {
-	pod, n := startLocalPod(t), newNamespaceFaults(t)
-	u, server := pod.path(t, "", podIP), startTCPEcho(t, pod.name, podIP)
+	pod := startLocalPod(t)
+	n := newNamespaceFaults(t)
+	u := pod.path(t, "", podIP)
+	server := startTCPEcho(t, pod.name, podIP)
 	t.Run("duplication and a DNS error", func(t *testing.T) {
 		inject(t, n, pod.rule(change.NetRule{DNSCode: 3}))
 		duplicate := inject(t, n, pod.rule(change.NetRule{Place: 1, DuplicatePPM: allPackets}))
@@ -71,9 +76,12 @@ func TestNamespaceFaultsCombine(t *testing.T) {
 		require.Zero(t, u.countReplies(t))
 	})
 	egress := func(t *testing.T) {
-		peer, before, foreign := pod.path(t, "", secondPodIP), pod.state(t), pod.leftovers(t, n)
+		peer := pod.path(t, "", secondPodIP)
+		before := pod.state(t)
+		foreign := pod.leftovers(t, n)
 		refuse := inject(t, n, pod.rule(change.NetRule{Sent: change.Refuse, SentPPM: allPackets}))
-		drop := inject(t, n, pod.rule(change.NetRule{Place: 1, Sent: change.Drop, SentPPM: allPackets, Peers: prefixes(secondHostIP + "/32")}))
+		drop := inject(t, n,
+			pod.rule(change.NetRule{Place: 1, Sent: change.Drop, SentPPM: allPackets, Peers: prefixes(secondHostIP + "/32")}))
 		require.ErrorIs(t, echoTCP("", server, replyLimit), unix.ECONNREFUSED)
 		peer.requireLoss(t, true)
 		u.legs(t)
@@ -92,7 +100,8 @@ func TestNamespaceFaultsCombine(t *testing.T) {
 }
 
 func TestNamespaceFaultsDrainConcurrently(t *testing.T) {
-	pod, n := startLocalPod(t), newNamespaceFaults(t)
+	pod := startLocalPod(t)
+	n := newNamespaceFaults(t)
 	before := pod.state(t)
 	var paths [change.Places]*udpPath
 	var rules [change.Places]change.NetRule
@@ -102,10 +111,12 @@ func TestNamespaceFaultsDrainConcurrently(t *testing.T) {
 		paths[i].burst(t, 5)
 		awaitHits(t, n, rules[i], 5)
 	}
+
 	shut := time.Now()
 	for _, r := range rules {
 		require.NoError(t, n.Shut(r))
 	}
+
 	var waits []time.Duration
 	for i, r := range rules {
 		paths[i].legs(t)
@@ -115,6 +126,7 @@ func TestNamespaceFaultsDrainConcurrently(t *testing.T) {
 		require.GreaterOrEqual(t, time.Since(shut), drainLimit, "delayed packets get time to leave")
 		require.NoError(t, n.Remove(r))
 	}
+
 	require.Less(t, slices.Min(waits[1:]), drainLimit/2, "the later faults do not wait again")
 	require.Equal(t, before, pod.state(t))
 }

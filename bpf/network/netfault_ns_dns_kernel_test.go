@@ -49,8 +49,10 @@ func (d dnsPath) requireResponse(t *testing.T, sent, want string) {
 }
 
 func TestNamespaceFaultsOfDNS(t *testing.T) {
-	pod, n := startLocalPod(t), newNamespaceFaults(t)
-	dns, other := startDNSPath(t, pod), pod.path(t, "", podIP)
+	pod := startLocalPod(t)
+	n := newNamespaceFaults(t)
+	dns := startDNSPath(t, pod)
+	other := pod.path(t, "", podIP)
 	// The header counts one record in each section.
 	const response = "\x07\x07\x81\x80\x00\x01\x00\x01\x00\x01\x00\x01rest"
 	dns.requireResponse(t, response, response)
@@ -80,11 +82,16 @@ func TestNamespaceFaultsOfDNS(t *testing.T) {
 			require.ErrorIs(t, n.Set(pod.rule(change.NetRule{DNSAddress: netip.IPv6Loopback()})), errLegacyClassifiers)
 			return
 		}
-		const a1, aaaa, a2 = "abcd", "0123456789abcdef", "efgh"
+		const (
+			a1   = "abcd"
+			aaaa = "0123456789abcdef"
+			a2   = "efgh"
+		)
 		// The length of the name determines whether the addresses start at even offsets.
 		names := []string{"\x02db\x04shop\x00", "\x03dbs\x04shop\x00"}
 		for _, address := range []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("2001:db8::1234")} {
-			r, wrong := inject(t, n, pod.rule(change.NetRule{DNSAddress: address})), string(address.AsSlice())
+			r := inject(t, n, pod.rule(change.NetRule{DNSAddress: address}))
+			wrong := string(address.AsSlice())
 			for _, name := range names {
 				want := dnsResponse(name, wrong, aaaa, wrong)
 				if address.Is6() {

@@ -69,6 +69,7 @@ func classifiersOf(r *change.NetRule) (all []classifier) {
 		all = append(all, classifier{netlink.HANDLE_MIN_EGRESS, priority, false,
 			func(o *netfaultObjects) *ebpf.Program { return o.OnClsIngress }})
 	}
+
 	if r.HoldsSent() {
 		all = append(all, classifier{netlink.HANDLE_MIN_EGRESS, r.Turn(), true,
 			func(o *netfaultObjects) *ebpf.Program { return o.OnDelaySent }})
@@ -132,16 +133,19 @@ func (ns *namespace) attach(a *attachment) error {
 	if err != nil {
 		return err
 	}
+
 	links := slices.DeleteFunc(carriers(all), func(l netlink.Link) bool {
 		return a.links[l.Attrs().Index] || a.tooNew(l, time.Now())
 	})
 	if len(links) == 0 {
 		return nil
 	}
+
 	hooks, err := ns.hooks()
 	if err != nil {
 		return err
 	}
+
 	for _, l := range links {
 		index := l.Attrs().Index
 		a.links[index] = true
@@ -168,10 +172,12 @@ func (ns *namespace) attachLink(a *attachment, l netlink.Link, hook netlink.Qdis
 			return fmt.Errorf("record the MAC address: %w", err)
 		}
 	}
+
 	name, err := ns.ensureHook(index, hook, &a.rule)
 	if err != nil {
 		return err
 	}
+
 	for i, c := range classifiersOf(&a.rule) {
 		if err := ns.addFilter(index, name, c, a); err != nil {
 			if i == 0 && hook == nil && name == ownerFilterName {
@@ -197,6 +203,7 @@ func (ns *namespace) ensureHook(index int, hook netlink.Qdisc, r *change.NetRule
 		}
 		owner = slices.ContainsFunc(filters, ownsHook)
 	}
+
 	// The kernel stops an interface's transmit queues while it adds or deletes a qdisc. On the host that can drop the
 	// packets of other processes, so the qdisc is added once and stays.
 	if owner && r.Sockets == nil {
@@ -221,6 +228,7 @@ func (ns *namespace) addFilter(index int, name string, c classifier, a *attachme
 	} else {
 		options.AddRtAttr(nl.TCA_BPF_FLAGS, nl.Uint32Attr(nl.TCA_BPF_FLAG_ACT_DIRECT))
 	}
+
 	req := nl.NewNetlinkRequest(unix.RTM_NEWTFILTER, unix.NLM_F_CREATE|unix.NLM_F_EXCL|unix.NLM_F_ACK)
 	req.Sockets = ns.sockets
 	req.AddData(&nl.TcMsg{
@@ -254,12 +262,14 @@ func (ns *namespace) remove(r *change.NetRule, shut time.Time) error {
 	if err != nil {
 		return err
 	}
+
 	// Delayed packets need the egress filter when they return, and would be lost with the queue.
 	ns.drain(queue, shut)
 	hooks, err := ns.hooks()
 	if err != nil {
 		return err
 	}
+
 	for index, hook := range hooks {
 		if err := ns.detach(hook, s); err != nil && !ns.deleted(index) {
 			return fmt.Errorf("remove network fault from interface %d: %w", index, err)
@@ -273,6 +283,7 @@ func (ns *namespace) detach(hook netlink.Qdisc, s slot) error {
 	if err != nil {
 		return err
 	}
+
 	ours := slices.DeleteFunc(slices.Clone(filters), func(f netlink.Filter) bool {
 		at, ok := filterSlot(f)
 		return !ok || at != s
@@ -280,6 +291,7 @@ func (ns *namespace) detach(hook netlink.Qdisc, s slot) error {
 	if len(ours) == len(filters) && slices.ContainsFunc(ours, ownsHook) {
 		return ns.handle.QdiscDel(clsact(hook.Attrs().LinkIndex))
 	}
+
 	for _, f := range ours {
 		if err := ns.handle.FilterDel(f); err != nil {
 			return err
@@ -295,10 +307,12 @@ func (ns *namespace) describe(omit func(slot) bool, foreign bool) (lines []strin
 	if err != nil {
 		return nil, err
 	}
+
 	qdiscs, err := ns.qdiscs(0)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, l := range links {
 		name := l.Attrs().Name
 		if s, ok := queueSlot(l); ok {
@@ -307,10 +321,12 @@ func (ns *namespace) describe(omit func(slot) bool, foreign bool) (lines []strin
 			}
 			continue
 		}
+
 		for _, q := range qdiscs {
 			if q.Attrs().LinkIndex != l.Attrs().Index || q.Attrs().Handle == 0 {
 				continue
 			}
+
 			filters, err := ns.qdiscFilters(q)
 			if err != nil {
 				return nil, err
@@ -318,6 +334,7 @@ func (ns *namespace) describe(omit func(slot) bool, foreign bool) (lines []strin
 			if foreign && !slices.ContainsFunc(filters, ownsHook) {
 				lines = append(lines, name+": "+describeQdisc(q))
 			}
+
 			for _, f := range filters {
 				if s, ours := filterSlot(f); ours && !omit(s) || !ours && foreign {
 					lines = append(lines, name+": "+describeFilter(f))
@@ -325,6 +342,7 @@ func (ns *namespace) describe(omit func(slot) bool, foreign bool) (lines []strin
 			}
 		}
 	}
+
 	slices.Sort(lines)
 	return lines, nil
 }

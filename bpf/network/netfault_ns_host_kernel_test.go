@@ -31,8 +31,10 @@ const hostServerEnv = "MOORING_TEST_HOST_SERVER"
 
 // The addresses of the node, of its macvlan interface, of a pod on its bridge, and of another machine.
 const (
-	nodeIP, shimIP, bridgeIP = "10.61.0.1", "10.61.1.1", "10.61.2.1"
-	remoteIP                 = "10.61.0.2"
+	nodeIP   = "10.61.0.1"
+	shimIP   = "10.61.1.1"
+	bridgeIP = "10.61.2.1"
+	remoteIP = "10.61.0.2"
 )
 
 // runHostServer executes commands from the standard input, and answers each with an error or "<nil>".
@@ -129,7 +131,8 @@ func (s *hostServer) do(command ...any) error {
 }
 
 func (s *hostServer) rule(r change.NetRule) change.NetRule {
-	r.Namespace, r.Sockets = s.base.Namespace, s.base.Sockets
+	r.Namespace = s.base.Namespace
+	r.Sockets = s.base.Sockets
 	return r
 }
 
@@ -156,6 +159,7 @@ func startHostNetwork(t *testing.T) {
 	for _, name := range []string{"nic", "shim"} {
 		require.NoError(t, os.WriteFile("/proc/sys/net/ipv4/conf/"+name+"/arp_ignore", []byte("1"), 0))
 	}
+
 	iproute(t, "tc qdisc add dev nic root handle 1: pfifo limit 1000")
 	ipBatch(t, "remote", "addr add "+remoteIP+"/24 dev eth0", "addr add 10.61.1.2/24 dev eth0", "link set eth0 up")
 	ipBatch(t, "bridged", "addr add 10.61.2.2/24 dev eth0", "link set eth0 up")
@@ -165,6 +169,7 @@ func startHostNetwork(t *testing.T) {
 		if err := errors.Join(err1, err2); err != nil {
 			return err
 		}
+
 		t.Cleanup(func() { require.NoError(t, errors.Join(tcp.Close(), udp.Close())) })
 		go serveEcho(tcp)
 		go func() {
@@ -186,7 +191,8 @@ func startBystander(t *testing.T) (stop func()) {
 	c, err := net.Dial("udp", remoteIP+":53")
 	require.NoError(t, err)
 	var stopping atomic.Bool
-	done, count := make(chan error), 0
+	done := make(chan error)
+	count := 0
 	go func() {
 		var err error
 		for ; err == nil && !stopping.Load(); count++ {
@@ -217,7 +223,8 @@ func nicRoot(t *testing.T) string {
 // testHostNetwork runs two databases on the host network. newCgroup returns a new cgroup of the given version.
 func testHostNetwork(t *testing.T, version int, newCgroup func() string) {
 	startHostNetwork(t)
-	db, other := startHostServer(t, version, newCgroup(), ":6001"), startHostServer(t, version, newCgroup(), nodeIP+":6002")
+	db := startHostServer(t, version, newCgroup(), ":6001")
+	other := startHostServer(t, version, newCgroup(), nodeIP+":6002")
 	// The port of the other database, at another address.
 	sshd, err := net.Listen("tcp", shimIP+":6002")
 	require.NoError(t, err)
@@ -227,7 +234,8 @@ func testHostNetwork(t *testing.T, version int, newCgroup func() string) {
 		dialFrom(t, "remote", "tcp", nodeIP+":6001"), dialFrom(t, "remote", "tcp", shimIP+":6001"),
 		dialFrom(t, "bridged", "tcp", bridgeIP+":6001"),
 	}
-	otherClient, ssh := dialFrom(t, "remote", "tcp", nodeIP+":6002"), dialFrom(t, "remote", "tcp", shimIP+":6002")
+	otherClient := dialFrom(t, "remote", "tcp", nodeIP+":6002")
+	ssh := dialFrom(t, "remote", "tcp", shimIP+":6002")
 	for _, s := range []*hostServer{db, other} {
 		require.NoError(t, s.do("dial", "replication", "tcp", remoteIP+":5432", replyLimit))
 		require.NoError(t, s.do("dial", "dns", "udp", remoteIP+":53", replyLimit))
@@ -251,7 +259,9 @@ func testHostNetwork(t *testing.T, version int, newCgroup func() string) {
 	n := newNamespaceFaults(t)
 	// The first fault on a node adds the clsact qdiscs, which briefly stops the NIC's queues.
 	require.NoError(t, n.Remove(inject(t, n, db.rule(change.NetRule{LossPPM: 1, Ports: []uint16{1}}))))
-	root, qdiscs, stopBystander := nicRoot(t), iproute(t, "tc qdisc show"), startBystander(t)
+	root := nicRoot(t)
+	qdiscs := iproute(t, "tc qdisc show")
+	stopBystander := startBystander(t)
 
 	t.Run("only the instance's packets are counted", func(t *testing.T) {
 		r := inject(t, n, db.rule(change.NetRule{LossPPM: allPackets, Sent: change.Drop, SentPPM: allPackets}))

@@ -190,8 +190,10 @@ func TestNamespaceFaultsCoverEveryInterface(t *testing.T) {
 	ipBatch(t, "pod", "addr add 10.60.1.2/24 dev net1", "addr add fd60::2/64 dev net2 nodad", "link set net1 up", "link set net2 up")
 	ipBatch(t, "neighbor", "addr add 10.60.1.3/24 dev net1", "link set net1 up")
 	paths := []*udpPath{veth, pod.path(t, "client", "10.60.1.2"), pod.path(t, "client", "fd60::2")}
-	other, otherState := neighbor.path(t, "client", "10.60.1.3"), neighbor.state(t)
-	n, before := newNamespaceFaults(t), pod.state(t)
+	other := neighbor.path(t, "client", "10.60.1.3")
+	otherState := neighbor.state(t)
+	n := newNamespaceFaults(t)
+	before := pod.state(t)
 
 	testDrops(t, n, pod, paths...)
 	testDelays(t, n, pod, paths...)
@@ -224,7 +226,8 @@ func TestNamespaceFaultsCoverEveryInterface(t *testing.T) {
 
 func TestNamespaceFaultEffects(t *testing.T) {
 	pod, u := startVethPod(t)
-	n, before := newNamespaceFaults(t), pod.state(t)
+	n := newNamespaceFaults(t)
+	before := pod.state(t)
 	t.Run("bandwidth", func(t *testing.T) {
 		inject(t, n, pod.rule(change.NetRule{BytesPerSecond: 5000}))
 		sent := time.Now()
@@ -269,11 +272,13 @@ func TestNamespaceFaultEffects(t *testing.T) {
 			require.ErrorIs(t, n.Set(corrupt), errLegacyClassifiers)
 			return
 		}
+
 		inject(t, n, corrupt)
 		before := u.received.Load()
 		for range 50 {
 			_ = u.echo(1400, time.Millisecond)
 		}
+
 		time.Sleep(silence)
 		require.Less(t, u.received.Load()-before, int64(10), "only a change in the Ethernet header goes unnoticed")
 	})
@@ -298,6 +303,7 @@ func attachPlugin(t *testing.T, namespace, name string, attach ebpf.AttachType, 
 		if err != nil {
 			return err
 		}
+
 		tcx, err := link.AttachTCX(link.TCXOptions{Interface: l.Attrs().Index, Program: program, Attach: attach})
 		if err == nil {
 			t.Logf("attached to %s with tcx", name)
@@ -309,6 +315,7 @@ func attachPlugin(t *testing.T, namespace, name string, attach ebpf.AttachType, 
 		if err := netlink.QdiscAdd(clsact(l.Attrs().Index)); err != nil && !errors.Is(err, unix.EEXIST) {
 			return err
 		}
+
 		filter := &netlink.BpfFilter{
 			FilterAttrs: netlink.FilterAttrs{
 				LinkIndex: l.Attrs().Index, Parent: netlink.HANDLE_MIN_INGRESS, Handle: 1, Priority: 1, Protocol: unix.ETH_P_ALL,
@@ -329,7 +336,10 @@ func verdict(action netlink.TcAct) []asm.Instruction {
 // startRedirectedPod returns a pod whose packets are handled as by Cilium with eBPF host routing: the node's NIC
 // redirects them into the pod, and a program on the host's veth redirects the replies to the NIC.
 func startRedirectedPod(t *testing.T) (*testPod, *udpPath) {
-	const clientMAC, podMAC = "02:00:00:00:00:01", "02:00:00:00:00:02"
+	const (
+		clientMAC = "02:00:00:00:00:01"
+		podMAC    = "02:00:00:00:00:02"
+	)
 	addNamespace(t, "client")
 	addNamespace(t, "node")
 	pod := startTestPod(t, "pod")
@@ -398,7 +408,8 @@ func TestNamespaceFaultsEndWithoutTheAgent(t *testing.T) {
 
 	dead := NewNamespaceFaults("/proc")
 	deadline := kernel.BootTime() + time.Hour
-	delay.Deadline, loss.Deadline = deadline, deadline
+	delay.Deadline = deadline
+	loss.Deadline = deadline
 	require.NoError(t, errors.Join(dead.Set(delay), dead.Set(loss), dead.Renew(time.Hour)))
 	u.requireLoss(t, false)
 	// A killed process closes its descriptors and writes nothing more.
@@ -412,7 +423,8 @@ func TestNamespaceFaultsEndWithoutTheAgent(t *testing.T) {
 	require.Contains(t, pod.state(t), "netem")
 
 	// The container restarts, so the journal's PID no longer leads to the namespace.
-	restarted, next := enterPod(t, pod.name), newNamespaceFaults(t)
+	restarted := enterPod(t, pod.name)
+	next := newNamespaceFaults(t)
 	stopProcess(pod.process)
 	left, err := next.Describe(delay)
 	require.NoError(t, err)

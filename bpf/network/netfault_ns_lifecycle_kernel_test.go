@@ -59,8 +59,10 @@ func TestNamespaceFaultLease(t *testing.T) {
 }
 
 func TestNamespaceFaultRemoval(t *testing.T) {
-	pod, n := startLocalPod(t), newNamespaceFaults(t)
-	u, before := pod.path(t, "", podIP), pod.state(t)
+	pod := startLocalPod(t)
+	n := newNamespaceFaults(t)
+	u := pod.path(t, "", podIP)
+	before := pod.state(t)
 	delay := pod.rule(change.NetRule{Delay: faultDelay})
 	t.Run("Close ends a fault, and the next process replaces it", func(t *testing.T) {
 		first := newNamespaceFaults(t)
@@ -103,6 +105,7 @@ func TestNamespaceFaultRemoval(t *testing.T) {
 			require.NoError(t, n.Remove(r))
 			u.awaitReceived(t, u.received.Load()+20)
 		}
+
 		stop()
 		sent := <-total
 		lost := sent - u.countReplies(t)
@@ -143,8 +146,10 @@ func TestNamespaceFaultDeadlinesAfterAKill(t *testing.T) {
 		fmt.Println(injectRules(rules))
 		time.Sleep(time.Hour)
 	}
+
 	pod := startLocalPod(t)
-	paths, before := []*udpPath{pod.path(t, "", podIP), pod.path(t, "", secondPodIP)}, pod.state(t)
+	paths := []*udpPath{pod.path(t, "", podIP), pod.path(t, "", secondPodIP)}
+	before := pod.state(t)
 	rules := []change.NetRule{
 		pod.rule(change.NetRule{Delay: faultDelay, Peers: prefixes(hostIP + "/32")}),
 		pod.rule(change.NetRule{Place: 1, Delay: faultDelay, Peers: prefixes(secondHostIP + "/32")}),
@@ -152,12 +157,14 @@ func TestNamespaceFaultDeadlinesAfterAKill(t *testing.T) {
 	// If the machine is too slow to send a packet before each deadline, the test repeats with later deadlines.
 	for lasts, inTime := 3*time.Second, false; !inTime; lasts *= 2 {
 		require.Less(t, lasts, time.Minute)
-		rules[0].Deadline, rules[1].Deadline = kernel.BootTime()+lasts, kernel.BootTime()+lasts+lasts/3
+		rules[0].Deadline = kernel.BootTime() + lasts
+		rules[1].Deadline = kernel.BootTime() + lasts + lasts/3
 		inTime = injectAndKill(t, rules)
 		for i, u := range paths {
 			inTime = inTime && u.requireDelayUntil(t, rules[i].Deadline) > 0
 		}
 	}
+
 	require.Contains(t, pod.state(t), "netem")
 	next := newNamespaceFaults(t)
 	require.NoError(t, errors.Join(next.Remove(rules[0]), next.Remove(rules[1])))
@@ -190,6 +197,7 @@ func injectAndKill(t *testing.T, rules []change.NetRule) bool {
 	if strings.Contains(result, "has passed") {
 		return false
 	}
+
 	require.Equal(t, "<nil>\n", result)
 	return true
 }
@@ -197,7 +205,8 @@ func injectAndKill(t *testing.T, rules []change.NetRule) bool {
 // injectRules sets rules with a lease that outlasts their deadlines.
 func injectRules(text string) error {
 	var rules []change.NetRule
-	n, err := NewNamespaceFaults("/proc"), json.Unmarshal([]byte(text), &rules)
+	n := NewNamespaceFaults("/proc")
+	err := json.Unmarshal([]byte(text), &rules)
 	for _, r := range rules {
 		err = errors.Join(err, n.Set(r))
 	}

@@ -79,14 +79,17 @@ func (ns *namespace) check(r *change.NetRule) error {
 	if err := checkBridges(all); err != nil {
 		return err
 	}
+
 	links := carriers(all)
 	if len(links) == 0 {
 		return errors.New("the instance has no network interface that is up, apart from loopback: choose another kind of fault")
 	}
+
 	hooks, err := ns.hooks()
 	if err != nil {
 		return err
 	}
+
 	for _, l := range links {
 		if err := ns.checkLink(l, hooks[l.Attrs().Index], r); err != nil {
 			return err
@@ -109,7 +112,8 @@ func checkBridges(all []netlink.Link) error {
 
 // checkLink returns why a rule cannot apply on an interface. hook is its ingress or clsact qdisc, if any.
 func (ns *namespace) checkLink(l netlink.Link, hook netlink.Qdisc, r *change.NetRule) error {
-	reason, err := ns.unsupportedLink(l, r), error(nil)
+	reason := ns.unsupportedLink(l, r)
+	err := error(nil)
 	if reason == "" {
 		reason, err = ns.foreignPrograms(l.Attrs().Index, hook, r)
 	}
@@ -129,6 +133,7 @@ func (ns *namespace) unsupportedLink(l netlink.Link, r *change.NetRule) (reason 
 			return "uses ipvlan mode l3s, which has no ingress hook"
 		}
 	}
+
 	// The classifiers can find the payload only behind an Ethernet header or without a link header.
 	readsPayload := r.Statement != "" || r.DNSCode != 0 || r.DNSAddress.IsValid() || r.Sent != "" && r.Sent != change.Drop
 	encap := l.Attrs().EncapType
@@ -143,6 +148,7 @@ func (ns *namespace) foreignPrograms(index int, hook netlink.Qdisc, r *change.Ne
 	if hook != nil && hook.Type() != "clsact" {
 		return fmt.Sprintf("has a qdisc of type %q in place of clsact", hook.Type()), nil
 	}
+
 	for _, c := range classifiersOf(r) {
 		if n, err := ns.tcxPrograms(index, c.parent); err != nil || n > 0 {
 			if err != nil {
@@ -153,10 +159,12 @@ func (ns *namespace) foreignPrograms(index int, hook netlink.Qdisc, r *change.Ne
 		if hook == nil {
 			continue
 		}
+
 		filters, err := ns.filters(index, c.parent)
 		if err != nil {
 			return "", err
 		}
+
 		for _, f := range filters {
 			// A packet that returns from a queue skips all later filters.
 			if _, ours := filterSlot(f); !ours && (c.queues || f.Attrs().Priority <= lastPriority) {
@@ -173,6 +181,7 @@ func (ns *namespace) tcxPrograms(index int, parent uint32) (count int, err error
 	if parent == netlink.HANDLE_MIN_EGRESS {
 		attach = ebpf.AttachTCXEgress
 	}
+
 	err = ns.run(func() error {
 		// The query fails before Linux 6.6, which has no tcx, and for an interface that has just been deleted.
 		if result, err := link.QueryPrograms(link.QueryOptions{Target: index, Attach: attach}); err == nil {

@@ -44,9 +44,13 @@ func TestNamespaceFaultsVaryTheDelay(t *testing.T) {
 }
 
 func TestNamespaceFaultRates(t *testing.T) {
-	pod, n := startLocalPod(t), newNamespaceFaults(t)
+	pod := startLocalPod(t)
+	n := newNamespaceFaults(t)
 	before := pod.state(t)
-	const sent, tolerance = 2000, 135 // six standard deviations
+	const (
+		sent      = 2000
+		tolerance = 135
+	) // six standard deviations
 	for name, r := range map[string]change.NetRule{
 		"ingress loss": {LossPPM: allPackets / 2}, "egress loss": {Sent: change.Drop, SentPPM: allPackets / 2},
 	} {
@@ -62,13 +66,19 @@ func TestNamespaceFaultRates(t *testing.T) {
 			if r.Sent != "" {
 				u.awaitReceived(t, sent)
 			}
+
 			require.InDelta(t, sent/2, hitsOf(t, n, r), tolerance, "only dropped packets are hits")
 			require.NoError(t, n.Remove(r))
 			require.InDelta(t, sent/2, u.countReplies(t), tolerance)
 		})
 	}
+
 	t.Run("bandwidth", func(t *testing.T) {
-		const rate, payload, headers = 100_000, 958, 42
+		const (
+			rate    = 100_000
+			payload = 958
+			headers = 42
+		)
 		u := pod.path(t, "", podIP)
 		u.received.Store(0)
 		inject(t, n, pod.rule(change.NetRule{BytesPerSecond: rate}))
@@ -98,7 +108,8 @@ func TestNamespaceFaultRates(t *testing.T) {
 
 // The kernel does not verify a checksum again that the network card has verified.
 func TestNamespaceFaultsWithChecksumOffload(t *testing.T) {
-	pod, n := startLocalPod(t), newNamespaceFaults(t)
+	pod := startLocalPod(t)
+	n := newNamespaceFaults(t)
 	attachPlugin(t, "", hostLink, ebpf.AttachTCXEgress, append([]asm.Instruction{
 		asm.Mov.Imm(asm.R2, unix.BPF_CSUM_LEVEL_INC), asm.FnCsumLevel.Call(), // marks the packet as verified
 	}, verdict(netlink.TC_ACT_UNSPEC)...)...)
@@ -106,7 +117,8 @@ func TestNamespaceFaultsWithChecksumOffload(t *testing.T) {
 	require.NoError(t, err)
 	defer unix.Close(raw)
 	u := pod.path(t, "", podIP)
-	from, to := u.client.LocalAddr().(*net.UDPAddr), u.client.RemoteAddr().(*net.UDPAddr)
+	from := u.client.LocalAddr().(*net.UDPAddr)
+	to := u.client.RemoteAddr().(*net.UDPAddr)
 	packet := datagram(from, to, make([]byte, 1000))
 	send := func(count int) {
 		for range count {
@@ -129,9 +141,14 @@ func TestNamespaceFaultsWithChecksumOffload(t *testing.T) {
 
 // datagram builds a UDP packet. The kernel adds the checksum of its IPv4 header.
 func datagram(from, to *net.UDPAddr, payload []byte) []byte {
-	const ip, udp = 20, 8
+	const (
+		ip  = 20
+		udp = 8
+	)
 	b := make([]byte, ip+udp, ip+udp+len(payload))
-	b[0], b[8], b[9] = 0x45, 64, unix.IPPROTO_UDP
+	b[0] = 0x45
+	b[8] = 64
+	b[9] = unix.IPPROTO_UDP
 	copy(b[12:], from.IP.To4())
 	copy(b[16:], to.IP.To4())
 	binary.BigEndian.PutUint16(b[ip:], uint16(from.Port))
@@ -142,9 +159,11 @@ func datagram(from, to *net.UDPAddr, payload []byte) []byte {
 	for i := 12; i < len(b); i += 2 {
 		sum += uint32(binary.BigEndian.Uint16(b[i:]))
 	}
+
 	for sum > 0xffff {
 		sum = sum>>16 + sum&0xffff
 	}
+
 	binary.BigEndian.PutUint16(b[ip+6:], ^uint16(sum))
 	return b
 }

@@ -32,6 +32,7 @@ func openNamespace(path string) (*namespace, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open network namespace: %w", err)
 	}
+
 	ns := &namespace{file: file}
 	var stat unix.Stat_t
 	if err = unix.Fstat(int(file.Fd()), &stat); err == nil {
@@ -41,6 +42,7 @@ func openNamespace(path string) (*namespace, error) {
 			return err
 		})
 	}
+
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
@@ -70,6 +72,7 @@ func enterInstance(procRoot string, r *change.NetRule) (*namespace, error) {
 	if id == nil {
 		return nil, errors.New("network fault: no network namespace is specified")
 	}
+
 	stopped := fmt.Errorf("process %d has exited or left its network namespace: retry after the next discovery scan", id.PID)
 	ns, err := openNamespace(namespacePath(procRoot, id.PID))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -83,6 +86,7 @@ func enterInstance(procRoot string, r *change.NetRule) (*namespace, error) {
 		ns.close()
 		return nil, stopped
 	}
+
 	if r.Sockets == nil && hasInode(ownNamespace, ns.inode) {
 		ns.close()
 		return nil, fmt.Errorf("network namespace %d is the node's, so the fault would affect every process: "+
@@ -103,6 +107,7 @@ func findNamespace(procRoot string, r *change.NetRule) (*namespace, error) {
 			if !hasInode(path, inode) {
 				continue
 			}
+
 			ns, err := openNamespace(path)
 			switch {
 			case err != nil && hasInode(path, inode):

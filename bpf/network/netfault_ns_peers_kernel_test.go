@@ -15,7 +15,8 @@ import (
 )
 
 func TestNamespaceFaultsSelectPeersAndPorts(t *testing.T) {
-	pod, n := startLocalPod(t), newNamespaceFaults(t)
+	pod := startLocalPod(t)
+	n := newNamespaceFaults(t)
 	servers := [2]netip.AddrPort{startTCPEcho(t, pod.name, podIP), startTCPEcho(t, pod.name, secondPodIP)}
 	spared := []netip.Addr{netip.MustParseAddr(hostIP)}
 	for name, c := range map[string]struct {
@@ -51,12 +52,15 @@ func TestNamespaceFaultsSelectPeersAndPorts(t *testing.T) {
 
 // The API server can share its address with other servers, which a fault must still affect.
 func TestNamespaceFaultsSparePorts(t *testing.T) {
-	pod, n := startLocalPod(t), newNamespaceFaults(t)
+	pod := startLocalPod(t)
+	n := newNamespaceFaults(t)
 	var spared, others []netip.AddrPort
 	for i, ip := range []string{hostIP, hostIPv6} {
-		spared, others = append(spared, startTCPEcho(t, "", ip)), append(others, startTCPEcho(t, "", ip))
+		spared = append(spared, startTCPEcho(t, "", ip))
+		others = append(others, startTCPEcho(t, "", ip))
 		require.NoError(t, echoTCP(pod.name, others[i], replyLimit))
 	}
+
 	partition := func(peers ...string) change.NetRule {
 		return change.NetRule{LossPPM: allPackets, Sent: change.Drop, SentPPM: allPackets, Peers: prefixes(peers...)}
 	}

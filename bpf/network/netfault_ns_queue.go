@@ -38,11 +38,14 @@ func (ns *namespace) addQueue(r *change.NetRule) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	queue := &netlink.Ifb{LinkAttrs: netlink.NewLinkAttrs()}
-	queue.Name, queue.TxQLen = slotOf(r).queueName(), queueLength
+	queue.Name = slotOf(r).queueName()
+	queue.TxQLen = queueLength
 	if err := withoutDefaultIFBs(func() error { return ns.handle.LinkAdd(queue) }); err != nil {
 		return 0, fmt.Errorf("add ifb device (kernel module ifb): %w", err)
 	}
+
 	// Without an address, the device sends no packets of its own. The call fails if the kernel has no IPv6.
 	_ = ns.handle.LinkSetIP6AddrGenMode(queue, addrGenModeNone)
 	if err := ns.handle.QdiscAdd(band.qdisc(queue.Index)); err != nil {
@@ -51,10 +54,12 @@ func (ns *namespace) addQueue(r *change.NetRule) (int, error) {
 	if err := ns.handle.LinkSetUp(queue); err != nil {
 		return 0, fmt.Errorf("bring up %s: %w", queue.Name, err)
 	}
+
 	root, err := ns.root(queue.Index)
 	if err != nil {
 		return 0, err
 	}
+
 	got, ok := root.(*netlink.Netem)
 	if !ok {
 		return 0, fmt.Errorf("read back qdiscs of %s: netem is gone", queue.Name)
@@ -68,6 +73,7 @@ func withoutDefaultIFBs(add func() error) error {
 	if _, err := os.Stat("/sys/module/ifb"); err == nil {
 		return add()
 	}
+
 	host, err := openNamespace(ownNamespace)
 	if err != nil {
 		return err
@@ -77,9 +83,11 @@ func withoutDefaultIFBs(add func() error) error {
 	if err != nil {
 		return err
 	}
+
 	if err := add(); err != nil {
 		return err
 	}
+
 	for _, name := range []string{"ifb0", "ifb1"} {
 		l, err := host.handle.LinkByName(name)
 		if err != nil || l.Type() != "ifb" || l.Attrs().Flags&net.FlagUp != 0 || linkByIndex(before, l.Attrs().Index) != nil {
@@ -111,6 +119,7 @@ func (ns *namespace) queued(queue int) bool {
 	if queue == 0 {
 		return false
 	}
+
 	root, err := ns.root(queue)
 	if err != nil || root == nil {
 		return false
@@ -118,12 +127,14 @@ func (ns *namespace) queued(queue int) bool {
 	if s := root.Attrs().Statistics; s != nil && s.Queue != nil && s.Queue.Qlen > 0 {
 		return true
 	}
+
 	// The device counts a packet as received when netem releases it, and as sent when its tasklet passes it on.
 	// Deleting the device drops the packets in between (drivers/net/ifb.c).
 	device, err := ns.handle.LinkByIndex(queue)
 	if err != nil {
 		return false
 	}
+
 	s := device.Attrs().Statistics
 	return s != nil && s.RxPackets > s.TxPackets+s.RxDropped
 }

@@ -66,6 +66,7 @@ func checkClassIDIsSafe(procRoot string) error {
 	if err != nil {
 		return fmt.Errorf("check whether the node uses cgroup v2: %w", err)
 	}
+
 	for line := range strings.Lines(string(membership)) {
 		if path, unified := strings.CutPrefix(line, "0::"); unified && strings.TrimSpace(path) != "/" {
 			return errors.New("the instance uses the host network, and marking its sockets can crash an older kernel " +
@@ -114,11 +115,13 @@ func (s instanceSockets) store(objs *netfaultObjects) error {
 			return fmt.Errorf("select listener %v: %w", l, err)
 		}
 	}
+
 	for _, flow := range s.flows {
 		if err := objs.NetFlows.Put(flow, uint32(1)); err != nil {
 			return fmt.Errorf("select the connection from port %d: %w", flow.LocalPort, err)
 		}
 	}
+
 	for cookie, port := range s.ports {
 		if err := objs.NetSockets.Put(cookie, netfaultNetSocket{Port: port, Own: 1}); err != nil {
 			return fmt.Errorf("select the socket at port %d: %w", port, err)
@@ -138,18 +141,22 @@ func listSockets(procRoot string, ns *namespace, r *change.NetRule) (out instanc
 			return out, err
 		}
 	}
+
 	all, err := ns.tcpSockets()
 	if err != nil {
 		return out, err
 	}
+
 	addresses, err := ns.addresses()
 	if err != nil {
 		return out, err
 	}
+
 	inodes, err := socketInodes(procRoot, pids)
 	if err != nil {
 		return out, err
 	}
+
 	var foreign []netip.AddrPort
 	for _, s := range all {
 		switch {
@@ -160,17 +167,20 @@ func listSockets(procRoot string, ns *namespace, r *change.NetRule) (out instanc
 			foreign = append(foreign, endpoints(s, addresses)...)
 		}
 	}
+
 	for _, l := range out.listeners {
 		if slices.Contains(foreign, l) {
 			return out, fmt.Errorf("another process on the host also listens on port %d, so the fault would affect it too: "+
 				"give the instance its own port", l.Port())
 		}
 	}
+
 	out.ports = map[uint64]uint16{}
 	for _, s := range all {
 		if s.State == netlink.TCP_LISTEN || !inodes[s.INode] {
 			continue
 		}
+
 		local := netip.AddrPortFrom(toAddr(s.ID.Source), s.ID.SourcePort)
 		if isLegacy(r) {
 			out.ports[uint64(s.ID.Cookie[1])<<32|uint64(s.ID.Cookie[0])] = local.Port()
@@ -221,6 +231,7 @@ func socketOwners(r *change.NetRule) (pids []string, err error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list the instance's processes: %w", err)
 	}
+
 	member := slices.Contains(pids, strconv.Itoa(r.Namespace.PID))
 	if s.Version != 1 {
 		if !member || !hasInode(s.Dir, s.CgroupID) {
@@ -232,6 +243,7 @@ func socketOwners(r *change.NetRule) (pids []string, err error) {
 		return nil, fmt.Errorf("the instance uses the host network on cgroup v1 and is not in the net_cls cgroup %s, "+
 			"so its traffic cannot be selected: run it in a container on a node that mounts net_cls, or use cgroup v2", s.Dir)
 	}
+
 	id, err := readClassID(s)
 	if err == nil && id != 0 && id != classID(s) {
 		err = fmt.Errorf("other software has set %s to %d, and the fault needs it to select the instance's traffic: "+
@@ -249,6 +261,7 @@ func socketInodes(procRoot string, pids []string) (map[uint32]bool, error) {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, unix.ESRCH) {
 			return nil, fmt.Errorf("list the instance's sockets: %w", err)
 		}
+
 		for _, entry := range entries {
 			target, _ := os.Readlink(filepath.Join(dir, entry.Name())) // empty if it has been closed
 			if number, ok := strings.CutPrefix(target, "socket:["); ok {
@@ -280,10 +293,12 @@ func (ns *namespace) addresses() (out []netip.Addr, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := retryDump(func() ([]netlink.Addr, error) { return ns.handle.AddrList(nil, netlink.FAMILY_ALL) })
 	if err != nil {
 		return nil, fmt.Errorf("list addresses: %w", err)
 	}
+
 	for _, a := range all {
 		if l := linkByIndex(links, a.LinkIndex); l != nil && l.Attrs().Name != serviceLink {
 			out = append(out, toAddr(a.IP))

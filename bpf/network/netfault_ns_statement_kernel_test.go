@@ -17,7 +17,8 @@ import (
 )
 
 func TestNamespaceFaultsOfOneStatement(t *testing.T) {
-	pod, n := startLocalPod(t), newNamespaceFaults(t)
+	pod := startLocalPod(t)
+	n := newNamespaceFaults(t)
 	// Without delayed ACKs, a slow server causes no retransmission, which would count as another hit.
 	ipBatch(t, pod.name, "route add "+hostIP+" dev eth0 quickack 1")
 	for i, c := range []struct {
@@ -31,9 +32,11 @@ func TestNamespaceFaultsOfOneStatement(t *testing.T) {
 		read      string
 	}{
 		{"postgresql", dbserver.StartPostgres, "CREATE TABLE t (id int, a text); INSERT INTO t VALUES (1, 'x')",
-			"update t set a = ? where id = ?", "UPDATE t SET a = 'it''s' WHERE id=1", "UPDATE t SET a = 'x'", "syntax error", "SELECT a FROM t"},
+			"update t set a = ? where id = ?", "UPDATE t SET a = 'it''s' WHERE id=1", "UPDATE t SET a = 'x'", "syntax error",
+			"SELECT a FROM t"},
 		{"mysql", dbserver.StartMariaDB, "CREATE DATABASE d; CREATE TABLE d.t (id int, a text); INSERT INTO d.t VALUES (1, 'x')",
-			"update d.t set a = ? where id = ?", `/* app */ UPDATE d.t SET a = "it's" WHERE id=1`, "UPDATE d.t SET a = 'x'", "error in your SQL syntax", "SELECT a FROM d.t"},
+			"update d.t set a = ? where id = ?", `/* app */ UPDATE d.t SET a = "it's" WHERE id=1`, "UPDATE d.t SET a = 'x'",
+			"error in your SQL syntax", "SELECT a FROM d.t"},
 		{"redis", dbserver.StartRedis, "SET k x", "append ? ?", "APPEND k y", "STRLEN k", "unknown command", "GET k"},
 	} {
 		t.Run(c.protocol, func(t *testing.T) {
@@ -83,7 +86,8 @@ func TestTheStatementClassifierIsCheapToVerify(t *testing.T) {
 }
 
 func TestNamespaceFaultsRejectInvalidStatements(t *testing.T) {
-	pod, n := startLocalPod(t), newNamespaceFaults(t)
+	pod := startLocalPod(t)
+	n := newNamespaceFaults(t)
 	before := pod.state(t)
 	for _, r := range []change.NetRule{
 		{Delay: faultDelay, Statement: "select ?", Protocol: "smtp"},

@@ -14,7 +14,8 @@ import (
 
 func TestANewHostVethIsLeftToItsNetworkPluginAtFirst(t *testing.T) {
 	a := &attachment{netGate: &netGate{}, links: map[int]bool{}, appeared: map[int]time.Time{}}
-	veth, now := &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Index: 9}}, time.Now()
+	veth := &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Index: 9}}
+	now := time.Now()
 	a.rule.Sockets = &change.NetSockets{}
 	require.False(t, a.tooNew(veth, now), "it existed when the fault started")
 	a.links[2] = true

@@ -47,7 +47,8 @@ func TestV1SocketOwnersForLinux419(t *testing.T) {
 	}
 	useLegacyBuilds(t)
 	startHostNetwork(t)
-	db, n := startHostServer(t, 1, netClassCgroup(t), ":6001"), newNamespaceFaults(t)
+	db := startHostServer(t, 1, netClassCgroup(t), ":6001")
+	n := newNamespaceFaults(t)
 	require.NoError(t, db.do("dial", "replication", "tcp", remoteIP+":5432", replyLimit))
 
 	t.Run("a connection of the kernel, as for NFS, is not the instance's", func(t *testing.T) {

@@ -49,12 +49,16 @@ func probeDelay(ctx context.Context) (string, error) {
 		}
 		return nil
 	})
-	return fmt.Sprintf("%v requested, %v measured, %v after the deadline", probeDelayed, during.Round(time.Millisecond), after.Round(time.Millisecond)), err
+	return fmt.Sprintf("%v requested, %v measured, %v after the deadline", probeDelayed, during.Round(time.Millisecond),
+		after.Round(time.Millisecond)), err
 }
 
 // probeLoss checks that a datagram in each direction is dropped during a test fault, but not afterwards.
 func probeLoss(ctx context.Context) (string, error) {
-	const lost, kept = 1, 2
+	const (
+		lost = 1
+		kept = 2
+	)
 	rule := change.NetRule{LossPPM: 1_000_000, Sent: change.Drop, SentPPM: 1_000_000}
 	err := withTestFault(ctx, rule, func(p *netPair) error {
 		return p.write(lost)
@@ -62,6 +66,7 @@ func probeLoss(ctx context.Context) (string, error) {
 		if err := p.write(kept); err != nil {
 			return err
 		}
+
 		for _, end := range []*net.UDPConn{p.to, p.from} {
 			// Datagrams arrive in order, so receiving the second proves that the first was dropped.
 			got, err := receive(end)
@@ -96,6 +101,7 @@ func (p *netPair) probe(ctx context.Context, ns *namespace, rule change.NetRule,
 	if _, err := p.send(ctx); err != nil {
 		return fmt.Errorf("send without a fault: %w", err)
 	}
+
 	// Set the deadline only after this step, because loading kernel modules can take longer than the
 	// fault lasts.
 	gate, err := ns.install(rule)
@@ -106,13 +112,16 @@ func (p *netPair) probe(ctx context.Context, ns *namespace, rule change.NetRule,
 	if err := gate.arm(kernel.BootTime() + probeOpen); err != nil {
 		return err
 	}
+
 	if err := during(p); err != nil {
 		return fmt.Errorf("send a test packet during the fault: %w", err)
 	}
+
 	deadline := kernel.BootTime() + probeShut
 	if err := gate.setDeadline(deadline); err != nil {
 		return err
 	}
+
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -168,8 +177,12 @@ func newNetPair() (_ *netPair, err error) {
 
 	p := &netPair{far: far}
 	// These addresses are reserved for documentation (RFC 5737, TEST-NET-1).
-	nearIP, farIP := net.IPv4(192, 0, 2, 1), net.IPv4(192, 0, 2, 2)
-	const nearName, farName = "probe-near", "probe-far"
+	nearIP := net.IPv4(192, 0, 2, 1)
+	farIP := net.IPv4(192, 0, 2, 2)
+	const (
+		nearName = "probe-near"
+		farName  = "probe-far"
+	)
 	attrs := netlink.NewLinkAttrs()
 	attrs.Name = nearName
 	veth := &netlink.Veth{LinkAttrs: attrs, PeerName: farName, PeerNamespace: netlink.NsFd(far)}
@@ -211,6 +224,7 @@ func bringUp(name string, ip net.IP) error {
 	if err != nil {
 		return fmt.Errorf("find %s: %w", name, err)
 	}
+
 	addr := &netlink.Addr{IPNet: &net.IPNet{IP: ip, Mask: net.CIDRMask(30, 32)}}
 	if err := netlink.AddrAdd(l, addr); err != nil {
 		return fmt.Errorf("add address to %s: %w", name, err)

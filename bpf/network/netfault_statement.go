@@ -21,10 +21,12 @@ func chooseRequests(spec *ebpf.CollectionSpec, r change.NetRule) error {
 	if r.Statement == "" {
 		return nil
 	}
+
 	expression, err := sqlmatch.Expression(sqlmatch.Protocol(r.Protocol), r.Statement)
 	if err != nil {
 		return fmt.Errorf("network fault for one statement: %w", err)
 	}
+
 	a, err := sqlmatch.Compile(expression)
 	if err != nil {
 		return fmt.Errorf("network fault for one statement: %w", err)
@@ -35,6 +37,7 @@ func chooseRequests(spec *ebpf.CollectionSpec, r change.NetRule) error {
 	if err := spec.Variables["net_execute"].Set(executeCodes[sqlmatch.Protocol(r.Protocol)]); err != nil {
 		return fmt.Errorf("set net_execute of the classifier: %w", err)
 	}
+
 	states := spec.Maps["net_states"]
 	states.MaxEntries = uint32(len(a.Rows))
 	for n, row := range a.Rows {
@@ -50,6 +53,7 @@ func (g *netGate) setExecutions(all []probe.Execution) error {
 	for _, e := range all {
 		wanted[netfaultNetPrepared{Address: e.Client.Addr().As16(), Port: uint64(e.Client.Port()), Statement: e.Statement}] = true
 	}
+
 	m := g.objs.NetExecuted
 	err := kernel.DeleteFunc(m, func(k netfaultNetPrepared, _ *uint32) bool {
 		stays := wanted[k]
@@ -59,6 +63,7 @@ func (g *netGate) setExecutions(all []probe.Execution) error {
 	if err != nil {
 		return fmt.Errorf("choose executions: %w", err)
 	}
+
 	for k := range wanted {
 		if err := m.Put(&k, uint32(1)); errors.Is(err, kernel.ErrMapFull) {
 			return fmt.Errorf("%d prepared statements match, and the limit is %d: use a more specific expression", len(all), m.MaxEntries())

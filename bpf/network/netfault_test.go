@@ -19,18 +19,28 @@ func TestNetemOptions(t *testing.T) {
 		rule change.NetRule
 		want netemBand
 	}{
-		"a delay":                {change.NetRule{Delay: 50 * time.Millisecond}, netemBand{latency: 781_250, limit: netemLimit}},
-		"a delay with jitter":    {change.NetRule{Delay: time.Second, Jitter: 64 * time.Nanosecond}, netemBand{latency: 15_625_000, jitter: 1, limit: netemLimit}},
-		"a whole loss":           {change.NetRule{LossPPM: 1_000_000}, netemBand{loss: math.MaxUint32, limit: netemLimit}},
-		"a quarter loss":         {change.NetRule{LossPPM: 250_000}, netemBand{loss: math.MaxUint32 / 4, limit: netemLimit}},
-		"the smallest loss":      {change.NetRule{LossPPM: 1}, netemBand{loss: 4294, limit: netemLimit}},
-		"the longest delay":      {change.NetRule{Delay: math.MaxUint32 * 64}, netemBand{latency: math.MaxUint32, limit: netemLimit}},
-		"duplicates, corruption": {change.NetRule{DuplicatePPM: 1_000_000, CorruptPPM: 1}, netemBand{duplicate: math.MaxUint32, corrupt: 4294, limit: netemLimit}},
-		"another order":          {change.NetRule{Delay: 64 * time.Nanosecond, ReorderPPM: 250_000}, netemBand{latency: 1, reorder: math.MaxUint32 / 4, limit: netemLimit}},
-		"a slow line":            {change.NetRule{BytesPerSecond: 3_000_000}, netemBand{rate: 3_000_000, limit: 200}},
-		"a very slow line":       {change.NetRule{BytesPerSecond: 1024}, netemBand{rate: 1024, limit: minQueuePackets}},
-		"a slow and late line":   {change.NetRule{BytesPerSecond: 3_000_000, Delay: time.Second, Jitter: 400 * time.Millisecond}, netemBand{rate: 3_000_000, latency: 15_625_000, jitter: 6_250_000, limit: 3000}},
-		"sent packets alone":     {change.NetRule{Sent: change.Drop, SentPPM: 1}, netemBand{limit: netemLimit}},
+		"a delay": {change.NetRule{Delay: 50 * time.Millisecond}, netemBand{latency: 781_250, limit: netemLimit}},
+		"a delay with jitter": {
+			change.NetRule{Delay: time.Second, Jitter: 64 * time.Nanosecond}, netemBand{latency: 15_625_000, jitter: 1, limit: netemLimit},
+		},
+		"a whole loss":      {change.NetRule{LossPPM: 1_000_000}, netemBand{loss: math.MaxUint32, limit: netemLimit}},
+		"a quarter loss":    {change.NetRule{LossPPM: 250_000}, netemBand{loss: math.MaxUint32 / 4, limit: netemLimit}},
+		"the smallest loss": {change.NetRule{LossPPM: 1}, netemBand{loss: 4294, limit: netemLimit}},
+		"the longest delay": {change.NetRule{Delay: math.MaxUint32 * 64}, netemBand{latency: math.MaxUint32, limit: netemLimit}},
+		"duplicates, corruption": {
+			change.NetRule{DuplicatePPM: 1_000_000, CorruptPPM: 1}, netemBand{duplicate: math.MaxUint32, corrupt: 4294, limit: netemLimit},
+		},
+		"another order": {
+			change.NetRule{Delay: 64 * time.Nanosecond, ReorderPPM: 250_000},
+			netemBand{latency: 1, reorder: math.MaxUint32 / 4, limit: netemLimit},
+		},
+		"a slow line":      {change.NetRule{BytesPerSecond: 3_000_000}, netemBand{rate: 3_000_000, limit: 200}},
+		"a very slow line": {change.NetRule{BytesPerSecond: 1024}, netemBand{rate: 1024, limit: minQueuePackets}},
+		"a slow and late line": {
+			change.NetRule{BytesPerSecond: 3_000_000, Delay: time.Second, Jitter: 400 * time.Millisecond},
+			netemBand{rate: 3_000_000, latency: 15_625_000, jitter: 6_250_000, limit: 3000},
+		},
+		"sent packets alone": {change.NetRule{Sent: change.Drop, SentPPM: 1}, netemBand{limit: netemLimit}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := netemOptions(tc.rule, usualTicks)
@@ -38,6 +48,7 @@ func TestNetemOptions(t *testing.T) {
 			require.Equal(t, tc.want, got)
 		})
 	}
+
 	for name, tc := range map[string]struct {
 		rule  change.NetRule
 		ticks float64

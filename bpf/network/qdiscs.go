@@ -24,11 +24,13 @@ func openTrafficControl() (*trafficControl, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open netlink: %w", err)
 	}
+
 	sock, err := nl.GetNetlinkSocketAt(netns.None(), netns.None(), unix.NETLINK_ROUTE)
 	if err != nil {
 		handle.Close()
 		return nil, fmt.Errorf("open netlink: %w", err)
 	}
+
 	return &trafficControl{
 		handle:  handle,
 		sockets: map[int]*nl.SocketHandle{unix.NETLINK_ROUTE: {Socket: sock}},
@@ -62,6 +64,7 @@ func (c *trafficControl) qdiscs(link int) ([]netlink.Qdisc, error) {
 	if link != 0 {
 		on = &netlink.GenericLink{LinkAttrs: netlink.LinkAttrs{Index: link}}
 	}
+
 	all, err := c.handle.QdiscList(on)
 	// The kernel dumps the qdiscs of all interfaces, so adding or deleting any interface interrupts the
 	// dump.
@@ -112,7 +115,8 @@ func describeQdisc(q netlink.Qdisc) string {
 
 func describeFilter(f netlink.Filter) string {
 	at := f.Attrs()
-	line := fmt.Sprintf("filter %s parent %s pref %d protocol %#x handle %#x", f.Type(), netlink.HandleStr(at.Parent), at.Priority, at.Protocol, at.Handle)
+	line := fmt.Sprintf("filter %s parent %s pref %d protocol %#x handle %#x", f.Type(), netlink.HandleStr(at.Parent), at.Priority,
+		at.Protocol, at.Handle)
 	if b, ok := f.(*netlink.BpfFilter); ok {
 		line += fmt.Sprintf(" %q", b.Name)
 	}

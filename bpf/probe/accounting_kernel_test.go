@@ -47,6 +47,7 @@ func (l *hostileLab) accountOf(t *testing.T, protocol Protocol, s wire.Scenario,
 		require.NoError(t, l.timer.Set(nil))
 		s.Steps[from].Before = watch
 	}
+
 	require.NoError(t, wire.Play(t.Context(), l.port, s))
 	l.sweep(t, protocol)
 	lost, err := l.timer.LostOf(id)
@@ -58,7 +59,8 @@ func (l *hostileLab) accountOf(t *testing.T, protocol Protocol, s wire.Scenario,
 		defer delete(a.named, operation)
 		return int(a.named[operation])
 	}
-	a.unread, a.encrypted = take("other")+take("other!"), take("tls")
+	a.unread = take("other") + take("other!")
+	a.encrypted = take("tls")
 	if protocol == ProtocolPostgres {
 		a.unread += take("fetch") // the execution of a portal whose statement is unknown
 	}
@@ -100,7 +102,8 @@ func cutAtRandom(random *rand.Rand, data []byte) (pieces [][]byte) {
 			break
 		}
 		at := 1 + random.IntN(len(data)-1)>>random.IntN(4)
-		pieces, data = append(pieces, data[:at]), data[at:]
+		pieces = append(pieces, data[:at])
+		data = data[at:]
 	}
 	return append(pieces, data)
 }
@@ -112,6 +115,7 @@ func withCutRequests(random *rand.Rand, protocol Protocol, steps []wire.Step) []
 		if step.FromServer {
 			continue
 		}
+
 		steps[i].Pieces = nil
 		for _, piece := range step.Pieces {
 			end := len(piece)
@@ -179,7 +183,8 @@ func (l *hostileLab) vary(t *testing.T, protocol Protocol, s wire.Scenario, rand
 		}
 
 		from := random.IntN(len(s.Steps))
-		rest, answered := s.Steps[from:], from
+		rest := s.Steps[from:]
+		answered := from
 		for answered < len(s.Steps) && s.Steps[answered].FromServer {
 			answered++
 		}

@@ -50,7 +50,8 @@ func (sa *sampler) activityOf(key uint64, c *queryCoreConnection, now time.Durat
 
 	a.Unreadable = isUnreadable(c)
 	if inTransaction(c) && !a.Unreadable {
-		a.Transaction, a.TransactionAge = c.Transaction, max(1, now-time.Duration(c.Transaction))
+		a.TransactionAge = max(1, now-time.Duration(c.Transaction))
+		a.Transaction = c.Transaction
 	}
 
 	return a

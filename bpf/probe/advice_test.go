@@ -32,6 +32,7 @@ func TestAMissingFeatureHasOneLineWithANextStep(t *testing.T) {
 			require.NotRegexp(t, "\n|on_mysql|back-edge", err.Error())
 		})
 	}
+
 	other := errors.New("out of memory")
 	require.Equal(t, other, advise(ModeTracepoint, other))
 }

@@ -18,10 +18,12 @@ func encryptedData() []byte { return []byte("\x17\x03\x03\x00\x20" + strings.Rep
 
 // TestUnreadableRequestIsAnAuditGap is about requests of which neither an operation nor a text is known.
 func TestUnreadableRequestIsAnAuditGap(t *testing.T) {
-	execute := slices.Concat(wire.PG('B', "\x00s1\x00"+strings.Repeat("\x00", 6)), wire.PG('E', strings.Repeat("\x00", 5)), wire.PG('S', ""))
+	execute := slices.Concat(wire.PG('B', "\x00s1\x00"+strings.Repeat("\x00", 6)), wire.PG('E', strings.Repeat("\x00", 5)),
+		wire.PG('S', ""))
 	done := wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00")
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		for _, p := range []struct {
 			name        string
 			protocol    Protocol
@@ -35,14 +37,18 @@ func TestUnreadableRequestIsAnAuditGap(t *testing.T) {
 		} {
 			t.Run(p.name, func(t *testing.T) {
 				for _, audit := range []AuditClass{AuditWrite, AuditAll, AuditSession} {
-					id, before := l.audit(t, p.protocol, audit), l.lost(t, nil)
+					id := l.audit(t, p.protocol, audit)
+					before := l.lost(t, nil)
 					c := l.open(t)
 					for range 4 {
 						require.NoError(t, c.Ask(p.ask, p.answer))
 					}
+
 					require.NoError(t, c.Close())
 					require.Eventually(t, func() bool {
-						n, holes, records := read(t, timer, id)[p.operation], l.lost(t, before)["audit"], uint64(len(heard.recorded(id)))
+						n := read(t, timer, id)[p.operation]
+						holes := l.lost(t, before)["audit"]
+						records := uint64(len(heard.recorded(id)))
 						switch audit {
 						case AuditWrite:
 							return n >= 3 && holes == n && records == 0
@@ -60,11 +66,13 @@ func TestUnreadableRequestIsAnAuditGap(t *testing.T) {
 // TestAChangeWhoseClientIsGoneIsAudited has clients ask for something and disconnect immediately.
 func TestAChangeWhoseClientIsGoneIsAudited(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		for _, p := range talks() {
 			for text, holes := range map[string]uint64{"DELETE FROM a": 1, "SELECT a": 0} {
 				l.audit(t, p.protocol, AuditWrite)
-				w, before := l.watched(p.protocol), l.lost(t, nil)
+				w := l.watched(p.protocol)
+				before := l.lost(t, nil)
 				w.Audit = AuditWrite
 				c := l.open(t)
 				require.NoError(t, c.Request(p.ask(text)))
@@ -79,6 +87,7 @@ func TestAChangeWhoseClientIsGoneIsAudited(t *testing.T) {
 					require.Equal(t, holes, l.lost(t, before)["audit"], "%s: %s", p.name, text)
 					continue
 				}
+
 				require.Zero(t, l.lost(t, before)["audit"])
 				require.Eventually(t, func() bool { return heard.ended(w.ID) }, 45*time.Second, 20*time.Millisecond)
 				require.Len(t, heard.audited(w.ID, []string{text}), int(holes), "%s: %s", p.name, text)
@@ -95,16 +104,19 @@ func TestAChangeWhoseClientIsGoneIsAudited(t *testing.T) {
 func TestAPortalIsAuditedWhenItIsExecuted(t *testing.T) {
 	const text = "DELETE FROM a"
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		for _, portal := range []string{"", "c1"} {
 			id := l.audit(t, ProtocolPostgres, AuditWrite)
 			c := l.open(t)
-			bind := slices.Concat(wire.PG('P', "\x00"+text+"\x00\x00\x00"), wire.PG('B', portal+strings.Repeat("\x00", 8)), wire.PG('H', ""))
+			bind := slices.Concat(wire.PG('P', "\x00"+text+"\x00\x00\x00"), wire.PG('B', portal+strings.Repeat("\x00", 8)),
+				wire.PG('H', ""))
 			require.NoError(t, c.Ask(bind, slices.Concat(wire.PG('1', ""), wire.PG('2', ""))))
 			require.NoError(t, c.Ask(slices.Concat(wire.PG('E', portal+strings.Repeat("\x00", 5)), wire.PG('S', "")), pgAnswer("DELETE 1")))
 			require.NoError(t, c.Close())
 			requireCounts(t, timer, id, counts{"prepare": 1, "delete": 1})
-			require.Eventually(t, func() bool { return heard.audited(id, []string{text})[text] }, 45*time.Second, 20*time.Millisecond, "%q", portal)
+			require.Eventually(t, func() bool { return heard.audited(id, []string{text})[text] }, 45*time.Second, 20*time.Millisecond,
+				"%q", portal)
 		}
 	})
 }
@@ -130,7 +142,13 @@ func (l *listener) told(id string) counts {
 		if s.ID != id {
 			continue
 		}
-		name := map[SessionEvent]string{SessionLogin: "login", SessionRefused: "refused", SessionLogout: "logout", SessionMoved: "moved"}[s.Event]
+
+		name := map[SessionEvent]string{
+			SessionLogin:   "login",
+			SessionRefused: "refused",
+			SessionLogout:  "logout",
+			SessionMoved:   "moved",
+		}[s.Event]
 		if s.Unclear {
 			name += "?"
 		}
@@ -145,14 +163,16 @@ func (l *listener) ended(id string) bool { return l.told(id)["logout"] > 0 }
 func TestALoginInsideTLSIsNotSaidToBeAccepted(t *testing.T) {
 	hello := []byte("\x16\x03\x01\x00\x20" + strings.Repeat("?", 32))
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		id := l.watch(t, ProtocolPostgres)
 		c := l.open(t)
 		require.NoError(t, c.Ask([]byte("\x00\x00\x00\x08\x04\xd2\x16\x2f"), []byte("S")))
 		require.NoError(t, c.Ask(hello, hello))
 		require.NoError(t, c.Ask(encryptedData(), encryptedData()))
 		require.NoError(t, c.Close())
-		require.Eventually(t, func() bool { return heard.told(id)["login?"] == 1 }, 45*time.Second, 20*time.Millisecond, "%v", heard.told(id))
+		require.Eventually(t, func() bool { return heard.told(id)["login?"] == 1 }, 45*time.Second, 20*time.Millisecond, "%v",
+			heard.told(id))
 		require.Zero(t, heard.told(id)["login"])
 		got, err := timer.Traffic(id)
 		require.NoError(t, err)
@@ -163,7 +183,8 @@ func TestALoginInsideTLSIsNotSaidToBeAccepted(t *testing.T) {
 		require.NoError(t, c.Ask(wire.RESP("AUTH", "eve", "secret"), []byte("+OK\r\n")))
 		require.NoError(t, c.Ask(wire.RESP("AUTH", "eve", "wrong"), []byte("-WRONGPASS no\r\n")))
 		require.NoError(t, c.Close())
-		require.Eventually(t, func() bool { return heard.told(id)["refused"] == 1 }, 45*time.Second, 20*time.Millisecond, "%v", heard.told(id))
+		require.Eventually(t, func() bool { return heard.told(id)["refused"] == 1 }, 45*time.Second, 20*time.Millisecond, "%v",
+			heard.told(id))
 		got, err = timer.Traffic(id)
 		require.NoError(t, err)
 		require.EqualValues(t, []uint64{1, 0}, []uint64{got.AcceptedLogins, got.UnclearLogins})
@@ -174,7 +195,8 @@ func TestALoginInsideTLSIsNotSaidToBeAccepted(t *testing.T) {
 func TestDatabaseSwitchIsReported(t *testing.T) {
 	done := wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00")
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		id := l.watch(t, ProtocolMySQL)
 		say := func(commands ...string) {
 			c := l.open(t)
@@ -192,7 +214,9 @@ func TestDatabaseSwitchIsReported(t *testing.T) {
 		if timer.syscalls {
 			moves = 2
 		}
-		require.Eventually(t, func() bool { return heard.told(id)["moved"] == moves && heard.told(id)["login"] == 1 }, 45*time.Second, 20*time.Millisecond, "%v", heard.told(id))
+
+		require.Eventually(t, func() bool { return heard.told(id)["moved"] == moves && heard.told(id)["login"] == 1 }, 45*time.Second,
+			20*time.Millisecond, "%v", heard.told(id))
 		requireCounts(t, timer, id, counts{"set": 6, "set!": 1, "auth": 1, "select": 2})
 		heard.hearsAll(t)
 		require.Equal(t, moves, heard.told(id)["moved"])

@@ -25,7 +25,10 @@ type talk struct {
 func talks() []talk {
 	return []talk{
 		{"PostgreSQL", ProtocolPostgres, pgAsk, pgAnswer("DONE")},
-		{"MySQL", ProtocolMySQL, func(text string) []byte { return wire.Packet(0, "\x03"+text) }, wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00")},
+		{
+			"MySQL", ProtocolMySQL, func(text string) []byte { return wire.Packet(0, "\x03"+text) },
+			wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00"),
+		},
 	}
 }
 
@@ -33,12 +36,15 @@ func talks() []talk {
 // time, far more than the event budget allows, and change something now and then.
 func TestAFloodOfNewTextsPushesNoChangeOutOfTheAudit(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		for _, p := range talks() {
 			t.Run(p.name, func(t *testing.T) {
-				id, before := l.audit(t, p.protocol, AuditDDL), l.lost(t, nil)
+				id := l.audit(t, p.protocol, AuditDDL)
+				before := l.lost(t, nil)
 				l.allow(t, id, 200)
-				c, changes := l.open(t), []string{}
+				c := l.open(t)
+				changes := []string{}
 				say := func(text string) { require.NoError(t, c.Ask(p.ask(text), p.answer)) }
 				for i := range 10 {
 					for j := range 200 {
@@ -51,8 +57,10 @@ func TestAFloodOfNewTextsPushesNoChangeOutOfTheAudit(t *testing.T) {
 						say(changes[len(changes)-1])
 					}
 				}
+
 				require.NoError(t, c.Close())
-				require.Eventually(t, func() bool { return len(heard.audited(id, changes)) == len(changes) }, 45*time.Second, 50*time.Millisecond)
+				require.Eventually(t, func() bool { return len(heard.audited(id, changes)) == len(changes) }, 45*time.Second,
+					50*time.Millisecond)
 				lost := l.lost(t, before)
 				require.Positive(t, lost["budget"], "there was no flood")
 				require.Zero(t, lost["audit"], "%v", lost)
@@ -65,19 +73,23 @@ func TestAFloodOfNewTextsPushesNoChangeOutOfTheAudit(t *testing.T) {
 // TestPossibleWriteIsAuditedWithoutText is about servers whose texts stay in the kernel.
 func TestPossibleWriteIsAuditedWithoutText(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		for _, p := range talks() {
 			l.names++
 			w := l.watched(p.protocol)
-			w.NoText, w.Audit = true, AuditWrite
+			w.NoText = true
+			w.Audit = AuditWrite
 			require.NoError(t, timer.Set([]Watched{w}))
 			c := l.open(t)
 			for _, text := range []string{
-				"SELECT 1", "with d as (delete from t returning a) select a from d", "EXPLAIN ANALYZE DELETE FROM t", "SHOW a", "UPDATE t SET a = 1",
+				"SELECT 1", "with d as (delete from t returning a) select a from d", "EXPLAIN ANALYZE DELETE FROM t", "SHOW a",
+				"UPDATE t SET a = 1",
 				"ANALYZE UPDATE t SET a = 1", "DESC ANALYZE UPDATE t, u SET t.a = 1",
 			} {
 				require.NoError(t, c.Ask(p.ask(text), p.answer))
 			}
+
 			require.NoError(t, c.Close())
 			requireCounts(t, timer, w.ID, counts{"select": 2, "show": 3, "update": 1, "admin": 1})
 			var recorded []string
@@ -95,7 +107,8 @@ func TestPossibleWriteIsAuditedWithoutText(t *testing.T) {
 func TestAPipelineOfRedisHidesNothingFromAnAudit(t *testing.T) {
 	gets := slices.Repeat([]string{"GET a"}, 20)
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		for _, p := range []struct {
 			audit    AuditClass
 			commands []string
@@ -117,7 +130,8 @@ func TestAPipelineOfRedisHidesNothingFromAnAudit(t *testing.T) {
 			{AuditWrite, []string{"~42", "DEL a"}, "write "},
 			{AuditWrite, []string{"~synchronous", "DEL a"}, "write DEL"},
 		} {
-			w, all := l.watched(ProtocolRedis), []byte(nil)
+			w := l.watched(ProtocolRedis)
+			all := []byte(nil)
 			w.Audit = p.audit
 			require.NoError(t, timer.Set([]Watched{w}))
 			before, others := heard.pipelines(w.ID)
@@ -128,6 +142,7 @@ func TestAPipelineOfRedisHidesNothingFromAnAudit(t *testing.T) {
 					all = append(all, wire.RESP(strings.Fields(c)...)...)
 				}
 			}
+
 			c := l.open(t)
 			require.NoError(t, c.Ask(all, []byte(strings.Repeat("+OK\r\n", len(p.commands)))))
 			require.NoError(t, c.Ask(wire.RESP("SET", "last", "one"), []byte("+OK\r\n"))) // which tells when all has come
@@ -160,16 +175,21 @@ func TestAChangeBehindAFullBufferOfRedisIsAudited(t *testing.T) {
 	for range 2000 {
 		all = append(all, wire.RESP("GET", "a")...)
 	}
+
 	const buffer = 16384
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		w := l.watched(ProtocolRedis)
 		w.Audit = AuditDDL
 		require.NoError(t, timer.Set([]Watched{w}))
 		c := l.open(t)
-		for _, part := range [][]byte{all[:buffer], append(slices.Clone(all[buffer:buffer+16]), wire.RESP("FLUSHALL")...), wire.RESP("GET", "a")} {
+		for _, part := range [][]byte{
+			all[:buffer], append(slices.Clone(all[buffer:buffer+16]), wire.RESP("FLUSHALL")...), wire.RESP("GET", "a"),
+		} {
 			require.NoError(t, c.Ask(part, []byte("+OK\r\n")))
 		}
+
 		require.NoError(t, c.Close())
 		require.Eventually(t, func() bool { return len(heard.recorded(w.ID)) > 0 }, 45*time.Second, 20*time.Millisecond)
 		heard.hearsAll(t)
@@ -180,15 +200,19 @@ func TestAChangeBehindAFullBufferOfRedisIsAudited(t *testing.T) {
 // TestKeysAndValuesOfRedisMakeNoNewText has the same few commands come with others each time.
 func TestKeysAndValuesOfRedisMakeNoNewText(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		id := l.watch(t, ProtocolRedis)
 		c := l.open(t)
 		for i := range 50 {
 			n := fmt.Sprint(i)
-			for _, words := range [][]string{{"SET", "key" + n, strings.Repeat(n, 1+i)}, {"ZREMRANGEBYSCORE", n, n, n}, {"CONFIG", "GET", "save"}, {"get", n}} {
+			for _, words := range [][]string{
+				{"SET", "key" + n, strings.Repeat(n, 1+i)}, {"ZREMRANGEBYSCORE", n, n, n}, {"CONFIG", "GET", "save"}, {"get", n},
+			} {
 				require.NoError(t, c.Ask(wire.RESP(words...), []byte("+OK\r\n")))
 			}
 		}
+
 		require.NoError(t, c.Close())
 		requireCounted(t, timer, id, 200)
 		var texts []string
@@ -198,7 +222,8 @@ func TestKeysAndValuesOfRedisMakeNoNewText(t *testing.T) {
 			return len(texts) == 4
 		}, 45*time.Second, 20*time.Millisecond, "%q", &texts)
 		require.Equal(t, []string{
-			"*2\r\n$3\r\nget\r\n", "*3\r\n$3\r\nSET\r\n", "*3\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$4\r\nsave\r\n", "*4\r\n$16\r\nZREMRANGEBYSCORE\r\n",
+			"*2\r\n$3\r\nget\r\n", "*3\r\n$3\r\nSET\r\n", "*3\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$4\r\nsave\r\n",
+			"*4\r\n$16\r\nZREMRANGEBYSCORE\r\n",
 		}, texts)
 	})
 }
@@ -206,7 +231,8 @@ func TestKeysAndValuesOfRedisMakeNoNewText(t *testing.T) {
 // TestABatchOfPostgresHidesNothingFromAnAudit has drivers send several statements in one request, as they do.
 func TestABatchOfPostgresHidesNothingFromAnAudit(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		for _, b := range []struct {
 			audit AuditClass
 			texts []string
@@ -216,17 +242,23 @@ func TestABatchOfPostgresHidesNothingFromAnAudit(t *testing.T) {
 			{AuditDDL, []string{"SELECT 1", "DROP TABLE x", "COMMIT"}, "DROP TABLE x"},
 			{AuditDDL, []string{"INSERT INTO x VALUES (1)", "SELECT 1"}, ""},
 			{AuditWrite, []string{"INSERT INTO x VALUES (1)", "SELECT 1"}, "INSERT INTO x VALUES (1)"},
-			{AuditWrite, []string{"WITH d AS (DELETE FROM x RETURNING a) SELECT a FROM d", "SELECT 1"}, "WITH d AS (DELETE FROM x RETURNING a) SELECT a FROM d"},
+			{
+				AuditWrite, []string{"WITH d AS (DELETE FROM x RETURNING a) SELECT a FROM d", "SELECT 1"},
+				"WITH d AS (DELETE FROM x RETURNING a) SELECT a FROM d",
+			},
 			{AuditWrite | AuditDDL, []string{"DROP TABLE x", "DELETE FROM y", "SELECT 1"}, "DROP TABLE x"},
 			{AuditRead, []string{"INSERT INTO x VALUES (1)", "SELECT 1"}, "SELECT 1"},
 			{AuditDDL, []string{"REASSIGN OWNED BY a TO b", "SELECT 1"}, "REASSIGN OWNED BY a TO b"},
 		} {
 			for name, ask := range map[string]func(string) []byte{"in a batch": pgExecuted, "each by itself": pgAsk} {
-				id, all, answers := l.audit(t, ProtocolPostgres, b.audit), []byte(nil), []byte(nil)
+				id := l.audit(t, ProtocolPostgres, b.audit)
+				all := []byte(nil)
+				answers := []byte(nil)
 				for _, text := range b.texts {
 					all = append(all, ask(text)...)
 					answers = append(answers, wire.PG('C', "DONE\x00")...)
 				}
+
 				c := l.open(t)
 				require.NoError(t, c.Ask(append(all, wire.PG('S', "")...), append(answers, wire.PG('Z', "I")...)))
 				require.NoError(t, c.Close())
@@ -236,6 +268,7 @@ func TestABatchOfPostgresHidesNothingFromAnAudit(t *testing.T) {
 				if b.want != "" {
 					want[b.want] = true
 				}
+
 				// Each Query is a request of its own, and an audit has all that it asks for.
 				if name == "each by itself" && !timer.syscalls && slices.Contains(b.texts, "DELETE FROM y") {
 					want["DELETE FROM y"] = true
@@ -248,7 +281,8 @@ func TestABatchOfPostgresHidesNothingFromAnAudit(t *testing.T) {
 
 // pgExecuted is a statement as drivers send it, without the Sync.
 func pgExecuted(text string) []byte {
-	return slices.Concat(wire.PG('P', "\x00"+text+"\x00\x00\x00"), wire.PG('B', "\x00\x00\x00\x00\x00\x00\x00\x00"), wire.PG('E', "\x00\x00\x00\x00\x00"))
+	return slices.Concat(wire.PG('P', "\x00"+text+"\x00\x00\x00"), wire.PG('B', "\x00\x00\x00\x00\x00\x00\x00\x00"),
+		wire.PG('E', "\x00\x00\x00\x00\x00"))
 }
 
 // pipelines returns what was recorded for an audit of requests with several commands, and
@@ -264,7 +298,9 @@ func (l *listener) pipelines(id string) (all []string, others int) {
 			others++
 			continue
 		}
-		operation, command := r.Operation, ""
+
+		operation := r.Operation
+		command := ""
 		if r.Unclear {
 			operation += "?"
 		}
@@ -299,7 +335,8 @@ func TestAHoleInTheAuditIsCounted(t *testing.T) {
 		l := hostileLabOf(t, timer)
 		listen(t, timer)
 		lost := func(audit AuditClass, text string) map[string]uint64 {
-			id, before := l.audit(t, ProtocolPostgres, audit), l.lost(t, nil)
+			id := l.audit(t, ProtocolPostgres, audit)
+			before := l.lost(t, nil)
 			l.allow(t, id, 20)
 			c := l.open(t)
 			for i := range 500 {
@@ -317,6 +354,7 @@ func TestAHoleInTheAuditIsCounted(t *testing.T) {
 			require.Positive(t, all["budget"], "%v", all)
 			require.Zero(t, all["audit"], "these are not audited")
 		}
+
 		require.Positive(t, lost(AuditRead, "SELECT b%d")["audit"])
 		require.Positive(t, lost(0, "DROP TABLE b%d")["notable"], "a change has a record without an audit")
 	})
@@ -328,7 +366,8 @@ func TestUnansweredRequestIsAnAuditGap(t *testing.T) {
 		l := hostileLabOf(t, timer)
 		for audit, want := range map[AuditClass]uint64{AuditWrite: 2, AuditSession: 0} {
 			l.audit(t, ProtocolRedis, audit)
-			before, c := l.lost(t, nil), l.open(t)
+			before := l.lost(t, nil)
+			c := l.open(t)
 			for _, command := range [][]byte{wire.RESP("CLIENT", "REPLY", "OFF"), wire.RESP("DEL", "a"), wire.RESP("DEL", "b")} {
 				require.NoError(t, c.Request(command))
 			}
@@ -370,6 +409,7 @@ func (l *listener) audited(id string, texts []string) map[string]bool {
 			recorded[l.byHash[r.Hash]] = true
 		}
 	}
+
 	found := map[string]bool{}
 	for _, text := range texts {
 		if recorded[text] {

@@ -63,7 +63,8 @@ func (a *awakeSet) refresh(woken *ebpf.Map, total int) bool {
 
 // drain empties a set of keys, and returns their number.
 func drain(m *ebpf.Map, visit func(uint64)) (total int, err error) {
-	keys, values := make([]uint64, kernel.BatchSize), make([]uint8, kernel.BatchSize)
+	keys := make([]uint64, kernel.BatchSize)
+	values := make([]uint8, kernel.BatchSize)
 	var cursor ebpf.MapBatchCursor
 	for err == nil {
 		var n int
@@ -73,6 +74,7 @@ func drain(m *ebpf.Map, visit func(uint64)) (total int, err error) {
 		}
 		total += n
 	}
+
 	if errors.Is(err, ebpf.ErrKeyNotExist) {
 		return total, nil
 	}
@@ -144,6 +146,7 @@ func (a *awakeSet) updating(scan connectionScan, filter func(connectionScan) con
 	if a.keys == nil {
 		return filter(scan)
 	}
+
 	open := filter(func(visit func(uint64, *queryCoreConnection)) error {
 		return scan(func(key uint64, c *queryCoreConnection) {
 			a.wake(key)

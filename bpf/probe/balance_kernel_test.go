@@ -39,7 +39,8 @@ func (l *outcomeLab) repeatUntil(t *testing.T, exchange func() error, met func(O
 }
 
 func TestSocketBytesAreAccountedFor(t *testing.T) {
-	request, reply := pgAsk("SELECT 1"), pgAnswer("SELECT 1")
+	request := pgAsk("SELECT 1")
+	reply := pgAnswer("SELECT 1")
 	noise := bytes.Repeat([]byte{0xfe, 0x9c}, 40)
 	hasUnaccounted := func(o Outcomes) bool { return o.Unaccounted > 0 }
 	eachTimer(t, func(t *testing.T, timer *Statements) {
@@ -54,7 +55,8 @@ func TestSocketBytesAreAccountedFor(t *testing.T) {
 		}
 		t.Run("statements and notifications", func(t *testing.T) {
 			l.watch(t)
-			c, notification := open(t), wire.PG('A', "\x00\x00\x00\x01jobs\x00\x00")
+			c := open(t)
+			notification := wire.PG('A', "\x00\x00\x00\x01jobs\x00\x00")
 			n := l.repeatUntil(t, func() error { return c.Ask(request, reply) }, func(o Outcomes) bool { return o.AuditedBytes > 0 })
 			require.NoError(t, c.Reply(notification))
 			_, err := io.ReadFull(c.Client, notification)
@@ -80,6 +82,7 @@ func TestSocketBytesAreAccountedFor(t *testing.T) {
 				})
 			})
 		}
+
 		t.Run("a server uses calls that the probe does not follow", func(t *testing.T) {
 			l.watch(t)
 			c := open(t)
@@ -133,6 +136,7 @@ func BenchmarkConnection(b *testing.B) {
 	for _, mode := range testModes(b) {
 		timers[string(mode)] = func(b testing.TB) *Statements { return openTimer(b, mode) }
 	}
+
 	for name, open := range timers {
 		b.Run(name, func(b *testing.B) {
 			timer := open(b)
@@ -142,7 +146,8 @@ func BenchmarkConnection(b *testing.B) {
 			require.NoError(b, timer.Set([]Watched{l.watched}))
 			var all, outcome []time.Duration
 			for b.Loop() {
-				outcomeBefore, before := runTime(b, timer.outcomes.coll), programTime(b, timer)
+				outcomeBefore := runTime(b, timer.outcomes.coll)
+				before := programTime(b, timer)
 				c, err := wire.Open(b.Context(), port, wire.RecvSend)
 				require.NoError(b, err)
 				require.NoError(b, c.Ask(login, welcome))
@@ -151,6 +156,7 @@ func BenchmarkConnection(b *testing.B) {
 				all = append(all, programTime(b, timer)-before)
 				outcome = append(outcome, runTime(b, timer.outcomes.coll)-outcomeBefore)
 			}
+
 			slices.Sort(all)
 			slices.Sort(outcome)
 			b.ReportMetric(float64(all[len(all)/2]-measuringTime(b, timer)), "probe-ns/op")

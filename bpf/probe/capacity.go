@@ -21,8 +21,9 @@ const (
 	// MaxInstances is the number of servers that the probe can watch.
 	MaxInstances = maxServers / 2
 	// The range of CapacityFor, and the share of a memory limit that it uses.
-	minDerived, maxDerived = 4, 128
-	mapsPercent            = 35
+	minDerived  = 4
+	maxDerived  = 128
+	mapsPercent = 35
 
 	// Entries for each instance, including the reserves.
 	instanceConnections = 640
@@ -37,8 +38,11 @@ const (
 	lruBatch = 128
 
 	// The memory of the maps when they are full. Some LRU maps are sized for either the instances or the CPUs.
-	baseBytes, instanceBytes, cpuBytes = 16_000_000, 1_050_000, 190_000
-	lruInstanceBytes, lruCPUBytes      = 250_000, 110_000
+	baseBytes        = 16_000_000
+	instanceBytes    = 1_050_000
+	cpuBytes         = 190_000
+	lruInstanceBytes = 250_000
+	lruCPUBytes      = 110_000
 )
 
 // CapacityFor returns the capacity for this machine, within a memory limit in bytes. A limit of 0 means none.
@@ -62,7 +66,8 @@ func deriveCapacity(cpus int, memory, limit int64) Capacity {
 
 // Bytes estimates the memory of the maps when they are full.
 func (c Capacity) Bytes() int64 {
-	n, cpus := int64(c.Instances), int64(c.CPUs)
+	n := int64(c.Instances)
+	cpus := int64(c.CPUs)
 	return baseBytes + n*instanceBytes + cpus*cpuBytes + max(n*lruInstanceBytes, cpus*lruCPUBytes)
 }
 
@@ -74,7 +79,8 @@ func (c Capacity) Digests() int { return 2400 + 96*c.Instances }
 
 // entries returns the size of each map that is SIZED_AT_LOAD.
 func (c Capacity) entries() map[string]int {
-	n, held := c.Instances, c.CPUs*lruBatch
+	n := c.Instances
+	held := c.CPUs * lruBatch
 	servers := max(minServers, 2*n)
 	return map[string]int{
 		"connections":  n * instanceConnections,

@@ -85,8 +85,12 @@ func (l *neighborLab) fill(t *testing.T, name string) Fill {
 func (l *neighborLab) prepared(t *testing.T) {
 	l.names++
 	ledger, neighbor := l.set(t)
-	deletes, pool := l.prepareDelete(t, ledger), l.open(t)
-	const batch, n = 20, 2 * instancePrepared
+	deletes := l.prepareDelete(t, ledger)
+	pool := l.open(t)
+	const (
+		batch = 20
+		n     = 2 * instancePrepared
+	)
 	var request string
 	for i := 1; i <= n; i++ {
 		request += pgParse(fmt.Sprint("S_", i), "SELECT 1")
@@ -95,6 +99,7 @@ func (l *neighborLab) prepared(t *testing.T) {
 			request = ""
 		}
 	}
+
 	full := l.fill(t, "prepared")
 	require.InDelta(t, full.Capacity, full.Entries, 1)
 	// Beyond its share, the neighbor keeps its newest statements.
@@ -106,6 +111,7 @@ func (l *neighborLab) prepared(t *testing.T) {
 		require.NoError(t, err)
 		l.set(t)
 	}
+
 	require.Equal(t, 1, l.fill(t, "prepared").Entries)
 	deletes()
 }
@@ -121,7 +127,9 @@ func (l *neighborLab) closedStatements(t *testing.T) {
 		{ProtocolMySQL, slices.Concat(wire.Packet(0, "\x19\x07\x00\x00\x00"), wire.Packet(0, "\x0e"))},
 	} {
 		l.watch(t, tt.protocol)
-		c, insert, before := l.open(t), insertionOf(tt.protocol), l.fill(t, "prepared").Entries
+		c := l.open(t)
+		insert := insertionOf(tt.protocol)
+		before := l.fill(t, "prepared").Entries
 		require.NoError(t, c.Ask(insert.prepare, insert.prepared))
 		require.Equal(t, before+1, l.fill(t, "prepared").Entries)
 		require.NoError(t, c.Request(tt.close))
@@ -138,6 +146,7 @@ func (l *neighborLab) connections(t *testing.T) {
 		defer c.Abandon()
 		l.ask(t, c, "SELECT 1")
 	}
+
 	lost, err := l.timer.LostOf(neighbor)
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, lost["audit"], instanceConnections-read(t, l.timer, neighbor)["select"])
@@ -156,6 +165,7 @@ func (l *neighborLab) operations(t *testing.T) {
 	for i := range uint64(200) {
 		others = append(others, Watched{ID: fmt.Sprint(i), Protocol: ProtocolRedis, CgroupID: 1<<62 + i})
 	}
+
 	require.NoError(t, l.timer.Set(others))
 	used := queryCoreOperationValue{}
 	used.Buckets[0] = 1
@@ -164,6 +174,7 @@ func (l *neighborLab) operations(t *testing.T) {
 			require.NoError(t, server.histograms.Put(index, &used))
 		}
 	}
+
 	ledger, _ := l.set(t, others...)
 	l.prepareDelete(t, ledger)()
 }

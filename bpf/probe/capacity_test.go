@@ -30,9 +30,13 @@ func TestDeriveCapacity(t *testing.T) {
 
 // mapBytes follows the allocations of kernel/bpf/hashtab.c and arraymap.c.
 func mapBytes(m *ebpf.MapSpec, cpus int64) int64 {
-	const elementHeader, bucket = 48, 16
+	const (
+		elementHeader = 48
+		bucket        = 16
+	)
 	aligned := func(size uint32) int64 { return int64(size+7) &^ 7 }
-	entries, value := int64(m.MaxEntries), aligned(m.ValueSize)
+	entries := int64(m.MaxEntries)
+	value := aligned(m.ValueSize)
 	element := elementHeader + aligned(m.KeySize) + value
 	buckets := int64(bucket) << bits.Len32(m.MaxEntries-1)
 	switch m.Type {
@@ -75,6 +79,7 @@ func TestEveryHashMapIsSized(t *testing.T) {
 			require.Greater(t, int(m.MaxEntries), 1, name)
 		}
 	}
+
 	for _, name := range []string{"batches", "requests", "cursors", "waits", "texts", "spilled"} {
 		require.Greater(t, int(spec.Maps[name].MaxEntries), cpus*lruBatch, name)
 	}
@@ -94,6 +99,7 @@ func TestSweepChecksFewIdleConnections(t *testing.T) {
 		}
 		require.Less(t, len(checked)-before, 2*checkRate)
 	}
+
 	require.Len(t, checked, n)
 	for key := range uint64(10) {
 		require.True(t, sw.isDue(key, sw.checkOf(&queryCoreConnection{Closing: 1, Family: unix.AF_INET})))

@@ -17,9 +17,13 @@ import (
 func TestCopyDataIsNotAStatement(t *testing.T) {
 	refused := wire.PG('E', "SERROR\x00VERROR\x00C22P02\x00Mno\x00\x00")
 	notice := wire.PG('N', "SNOTICE\x00VNOTICE\x00C00000\x00Mno\x00\x00")
-	ready, wants := wire.PG('Z', "I"), wire.PG('G', "\x00\x00\x00")
+	ready := wire.PG('Z', "I")
+	wants := wire.PG('G', "\x00\x00\x00")
 	begin := []wire.Step{wire.Client(pgAsk("COPY t FROM STDIN")), wire.Server(wants)}
-	const first, done = "Q1 2025 secret", "c\x00\x00\x00\x04"
+	const (
+		first = "Q1 2025 secret"
+		done  = "c\x00\x00\x00\x04"
+	)
 	pieces := []string{
 		"Q1 2026 secret\n", "P1 secret\n", "p secret\n",
 		"E\x00\x00\x00\x0asecret\x00\x00\x00\x0asecret", // two fields of a binary one
@@ -31,6 +35,7 @@ func TestCopyDataIsNotAStatement(t *testing.T) {
 	for _, p := range pieces {
 		rest = append(rest, wire.Client([]byte(p)))
 	}
+
 	// start sends the beginning of a CopyData message, which the pieces and more continue up to the last CopyDone.
 	start := func(more string) wire.Step {
 		return wire.Client(wire.PG('d', strings.TrimSuffix(first+strings.Join(pieces, "")+more, done))[:5+len(first)])
@@ -50,18 +55,32 @@ func TestCopyDataIsNotAStatement(t *testing.T) {
 		return append(all, wire.Client(pgAsk("DELETE FROM t")), wire.Server(pgAnswer("DELETE 1")))
 	}
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		for _, tt := range []struct {
 			name  string
 			steps []wire.Step
 			want  counts
 		}{
 			{"a failed COPY", steps(begin, []wire.Step{rows, wire.Server(refused, ready)}, rest), counts{"copy!": 1, "delete": 1}},
-			{"one with a notice before", steps(begin, []wire.Step{wire.Client(wire.PG('d', first)), wire.Server(notice), rows, wire.Server(refused, ready)}, rest), counts{"copy!": 1, "delete": 1}},
-			{"one with a notice right before", steps(begin, []wire.Step{rows, wire.Server(notice, refused, ready)}, rest), counts{"copy!": 1, "delete": 1}},
-			{"one by Execute", steps([]wire.Step{wire.Client([]byte(extended)), wire.Server(wants), start("P1 secret\n" + done), wire.Server(refused)}, rest,
-				[]wire.Step{wire.Client([]byte("P1 secret\nc\x00\x00\x00\x04S\x00\x00\x00\x04")), wire.Server(ready)}), counts{"copy!": 1, "delete": 1}},
-			{"one that was already in progress", steps(rest, []wire.Step{wire.Server(refused, ready)}, rest), counts{"other!": 1, "delete": 1}},
+			{
+				"one with a notice before", steps(begin, []wire.Step{
+					wire.Client(wire.PG('d', first)), wire.Server(notice), rows, wire.Server(refused, ready),
+				}, rest), counts{"copy!": 1, "delete": 1},
+			},
+			{
+				"one with a notice right before", steps(begin, []wire.Step{rows, wire.Server(notice, refused, ready)}, rest),
+				counts{"copy!": 1, "delete": 1},
+			},
+			{"one by Execute", steps([]wire.Step{
+				wire.Client([]byte(extended)), wire.Server(wants), start("P1 secret\n" + done), wire.Server(refused),
+			}, rest,
+				[]wire.Step{wire.Client([]byte("P1 secret\nc\x00\x00\x00\x04S\x00\x00\x00\x04")), wire.Server(ready)}),
+				counts{"copy!": 1, "delete": 1}},
+			{
+				"one that was already in progress", steps(rest, []wire.Step{wire.Server(refused, ready)}, rest),
+				counts{"other!": 1, "delete": 1},
+			},
 			{"a pipeline too long to follow", steps([]wire.Step{wire.Client([]byte(long)), wire.Server(wire.PG('2', ""))}, rest[:3],
 				[]wire.Step{wire.Client(sync), wire.Server(pgAnswer("COPY 1"))}), nil},
 		} {
@@ -84,7 +103,8 @@ func TestAFailedCopyHidesNothingFromAnAudit(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		l := hostileLabOf(t, timer)
 		l.audit(t, ProtocolPostgres, AuditDDL)
-		before, drop := l.lost(t, nil), pgAsk("DROP TABLE t")
+		before := l.lost(t, nil)
+		drop := pgAsk("DROP TABLE t")
 		require.NoError(t, wire.Play(t.Context(), l.port, wire.Scenario{Steps: []wire.Step{
 			wire.Client(pgAsk("COPY t FROM STDIN")), wire.Server(wire.PG('G', "\x00\x00\x00")), wire.Client(wire.PG('f', "no\x00")),
 			wire.Server(wire.PG('E', "SERROR\x00VERROR\x00C57014\x00Mno\x00\x00"), wire.PG('Z', "I")),
@@ -94,6 +114,7 @@ func TestAFailedCopyHidesNothingFromAnAudit(t *testing.T) {
 			require.EqualValues(t, 1, l.lost(t, before)["audit"])
 			return
 		}
+
 		require.Zero(t, l.lost(t, before)["audit"])
 		requireCounts(t, timer, l.watched(ProtocolPostgres).ID, counts{"copy!": 1, "ddl": 1})
 	})

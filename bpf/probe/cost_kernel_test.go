@@ -56,17 +56,20 @@ func exchanges() []exchange {
 	row := strings.Repeat("68487932199-", 10)
 	bind := wire.PG('B', "\x00\x00\x00\x00\x00\x01\x00\x00\x00\x06123456\x00\x00")
 	return []exchange{
-		{"PostgreSQL, extended", ProtocolPostgres, [][]byte{slices.Concat(wire.PG('P', "\x00SELECT abalance FROM pgbench_accounts WHERE aid = $1;\x00\x00\x00"),
-			bind, wire.PG('D', "P\x00"), wire.PG('E', "\x00\x00\x00\x00\x00"), wire.PG('S', ""))}, slices.Concat(wire.PG('1', ""), wire.PG('2', ""),
-			wire.PG('T', "\x00\x01abalance\x00\x00\x00\x40\x04\x00\x03\x00\x00\x00\x17\x00\x04\xff\xff\xff\xff\x00\x00"),
-			wire.PG('D', "\x00\x01\x00\x00\x00\x010"), pgAnswer("SELECT 1"))},
+		{"PostgreSQL, extended", ProtocolPostgres,
+			[][]byte{slices.Concat(wire.PG('P', "\x00SELECT abalance FROM pgbench_accounts WHERE aid = $1;\x00\x00\x00"),
+				bind, wire.PG('D', "P\x00"), wire.PG('E', "\x00\x00\x00\x00\x00"), wire.PG('S', ""))},
+			slices.Concat(wire.PG('1', ""), wire.PG('2', ""),
+				wire.PG('T', "\x00\x01abalance\x00\x00\x00\x40\x04\x00\x03\x00\x00\x00\x17\x00\x04\xff\xff\xff\xff\x00\x00"),
+				wire.PG('D', "\x00\x01\x00\x00\x00\x010"), pgAnswer("SELECT 1"))},
 		{"MariaDB, update", ProtocolMySQL, wire.Pieces(wire.Packet(0, "\x03UPDATE sbtest1 SET k=k+1 WHERE id=4985")),
 			wire.Packet(1, "\x00\x01\x00\x02\x00\x00\x00(Rows matched: 1  Changed: 1  Warnings: 0")},
 		{"PostgreSQL", ProtocolPostgres, [][]byte{pgAsk("SELECT abalance FROM pgbench_accounts WHERE aid = 123456;")}, slices.Concat(
 			wire.PG('T', "\x00\x01abalance\x00\x00\x00\x40\x04\x00\x03\x00\x00\x00\x17\x00\x04\xff\xff\xff\xff\x00\x00"),
 			wire.PG('D', "\x00\x01\x00\x00\x00\x010"), pgAnswer("SELECT 1"))},
 		{"MariaDB", ProtocolMySQL, wire.Pieces(wire.Packet(0, "\x03SELECT c FROM sbtest1 WHERE id=4985")), slices.Concat(
-			wire.Packet(1, "\x01"), wire.Packet(2, "\x03def\x06sbtest\x07sbtest1\x07sbtest1\x01c\x01c\x0c\x08\x00\xe0\x01\x00\x00\xfe\x01\x00\x00\x00"),
+			wire.Packet(1, "\x01"),
+			wire.Packet(2, "\x03def\x06sbtest\x07sbtest1\x07sbtest1\x01c\x01c\x0c\x08\x00\xe0\x01\x00\x00\xfe\x01\x00\x00\x00"),
 			wire.Packet(3, "\xfe\x00\x00\x02\x00"), wire.Packet(4, string(rune(len(row)))+row), wire.Packet(5, "\xfe\x00\x00\x02\x00"))},
 	}
 }
@@ -94,6 +97,7 @@ func (e exchange) median(b *testing.B, timer *Statements, cold bool, more func()
 		e.once(b, conn, fd)
 		time.Sleep(time.Millisecond)
 	}
+
 	var took []time.Duration
 	other := make([]byte, 8<<20)
 	for more() {
@@ -104,6 +108,7 @@ func (e exchange) median(b *testing.B, timer *Statements, cold bool, more func()
 		e.once(b, conn, fd)
 		took = append(took, programTime(b, timer)-before)
 	}
+
 	slices.Sort(took)
 	return took[len(took)/2]
 }
@@ -116,6 +121,7 @@ func (e exchange) once(b *testing.B, conn *wire.Conn, fd int) {
 	if _, err := conn.Client.Write(slices.Concat(e.request...)); err != nil {
 		b.Fatal(err)
 	}
+
 	for _, piece := range e.request {
 		if _, _, err := unix.Recvfrom(fd, make([]byte, len(piece)), 0); err != nil {
 			b.Fatal(err)

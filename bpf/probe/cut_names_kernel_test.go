@@ -23,8 +23,12 @@ func TestPostgresNamesEndWithTheReceive(t *testing.T) {
 		return wire.PG('B', portal+"\x00"+name+"\x00\x00\x00\x00\x00\x00\x00")
 	}
 	execute := func(portal string) []byte { return wire.PG('E', portal+"\x00\x00\x00\x00\x00") }
-	sync, ready := wire.PG('S', ""), wire.PG('Z', "I")
-	const selection, deletion = "SELECT 1", "DELETE FROM t"
+	sync := wire.PG('S', "")
+	ready := wire.PG('Z', "I")
+	const (
+		selection = "SELECT 1"
+		deletion  = "DELETE FROM t"
+	)
 	// prepare starts a connection whose portals C_1 and C_2 hold the statements S_1 and S_2.
 	prepare := func() {
 		r.begin(ProtocolPostgres)
@@ -48,7 +52,8 @@ func TestPostgresNamesEndWithTheReceive(t *testing.T) {
 		return text
 	}
 	prepare()
-	selectionText, deletionText := textOf("S_1"), textOf("S_2")
+	selectionText := textOf("S_1")
+	deletionText := textOf("S_2")
 	require.NotZero(t, selectionText)
 	require.NotEqual(t, selectionText, deletionText)
 

@@ -85,11 +85,13 @@ func (l *listener) Text(e *Text) {
 	if e.Members != nil {
 		text = l.batchText(e)
 	}
+
 	number, ok := l.numbers[text]
 	if !ok {
 		number = FirstDigest + uint32(len(l.numbers))
 		l.numbers[text] = number
 	}
+
 	l.byHash[e.Hash] = text
 	if err := l.timer.MapText(e.ID, e.Hash, number, l.holds(text)); err != nil && l.watches(e.ID) {
 		l.t.Errorf("map %q: %v", text, err)
@@ -139,6 +141,7 @@ func (l *listener) digests(t require.TestingT, id string) counts {
 	for text, number := range l.numbers {
 		texts[number] = text
 	}
+
 	for _, d := range all {
 		name, ok := texts[d.Digest]
 		if !ok {
@@ -146,6 +149,7 @@ func (l *listener) digests(t require.TestingT, id string) counts {
 		}
 		got[name] += d.Count
 	}
+
 	for _, r := range l.records {
 		if r.ID == id && r.Uncounted {
 			got[l.byHash[r.Hash]]++
@@ -251,6 +255,7 @@ func (l *postgresLab) amounts(t *testing.T) {
 	} {
 		require.Equal(t, [2]uint64{want.rows, want.statements}, [2]uint64{got[name].rows, got[name].statements}, name)
 	}
+
 	require.EqualValues(t, len(dbserver.Message('Q', "DELETE FROM pgbench_history WHERE tid = -7\x00")), got["delete"].in)
 	require.EqualValues(t, len("C\x00\x00\x00\x0dDELETE 3\x00Z\x00\x00\x00\x05I"), got["delete"].out)
 	require.Greater(t, got["select"].out, uint64(50000*(5+2+4)))
@@ -302,7 +307,10 @@ func (l *postgresLab) texts(t *testing.T, heard *listener) {
 	w := l.watched(t)
 	id := w.ID
 	require.NoError(t, l.timer.Set([]Watched{w}))
-	const first, second = "SELECT 'a' AS first", "SELECT 'b' AS second, 1"
+	const (
+		first  = "SELECT 'a' AS first"
+		second = "SELECT 'b' AS second, 1"
+	)
 	both := func() {
 		for range 10 {
 			c.Query(first)
@@ -358,6 +366,7 @@ func (l *postgresLab) preparedTexts(t *testing.T, heard *listener) {
 		c.Send(pgBind("named") + pgExecute() + pgSync())
 		c.Send(pgParse("", "SELECT 4 AS unnamed") + pgBind("") + pgExecute() + pgSync())
 	}
+
 	requireCounts(t, l.timer, id, counts{"prepare": 1, "select": 20})
 	heard.hearsAll(t)
 	got := counts{}
@@ -377,6 +386,7 @@ func (l *postgresLab) numbers(t *testing.T, heard *listener) {
 			heard.hearsAll(t) // the kernel reports each text until one has a number
 		}
 	}
+
 	requireCounts(t, l.timer, id, counts{"select": 100})
 	if l.timer.syscalls {
 		return // the legacy program tells each of them
@@ -396,11 +406,14 @@ func (l *postgresLab) records(t *testing.T, heard *listener) {
 	for range 5 {
 		c.Query("SELECT 5")
 	}
+
 	requireCounts(t, l.timer, w.ID, counts{"select": 6, "select!": 1, "delete": 1})
 	heard.hearsAll(t)
 	var slow, failed, audited []Record
 	require.Eventually(t, func() bool {
-		slow, failed, audited = nil, nil, nil
+		slow = nil
+		failed = nil
+		audited = nil
 		heard.mu.Lock()
 		defer heard.mu.Unlock()
 		for _, r := range heard.records {
@@ -413,6 +426,7 @@ func (l *postgresLab) records(t *testing.T, heard *listener) {
 			if r.Failed {
 				failed = append(failed, r)
 			}
+
 			if r.Audited {
 				audited = append(audited, r)
 			}
@@ -432,6 +446,7 @@ func (l *postgresLab) records(t *testing.T, heard *listener) {
 		require.Equal(t, "127.0.0.1", audited[0].Client.Addr().String())
 		require.NotZero(t, audited[0].Client.Port())
 	}
+
 	traffic, err := l.timer.Traffic(w.ID)
 	require.NoError(t, err)
 	require.EqualValues(t, len(slow), traffic.Slow)
@@ -442,17 +457,22 @@ func (l *postgresLab) audited(t *testing.T, heard *listener) {
 	w := l.watched(t)
 	w.Audit = AuditDDL
 	require.NoError(t, l.timer.Set([]Watched{w}))
-	const hidden, unclear = "SELECT 1; DROP TABLE IF EXISTS nothing", "LISTEN news"
+	const (
+		hidden  = "SELECT 1; DROP TABLE IF EXISTS nothing"
+		unclear = "LISTEN news"
+	)
 	texts := []string{hidden, unclear, "SELECT 2"}
 	for _, text := range texts {
 		c.Query(text)
 		require.Eventually(t, func() bool { return heard.number(text) != 0 }, 45*time.Second, 20*time.Millisecond, text)
 	}
+
 	// From here on the kernel knows the texts, and what the first one holds.
 	for _, text := range texts {
 		c.Query(text)
 		c.Query(text)
 	}
+
 	requireCounts(t, l.timer, w.ID, counts{"select": 6, "other": 3})
 	audited := func() counts {
 		got := counts{}
@@ -502,6 +522,7 @@ func (l *postgresLab) noText(t *testing.T, heard *listener) {
 	for range 3 {
 		c.Query("SELECT 'a secret of this test'")
 	}
+
 	requireCounts(t, l.timer, w.ID, counts{"select": 3})
 	heard.requireDigests(t, w.ID, counts{fmt.Sprint(DigestUnsampled): 3})
 	heard.hearsAll(t)
@@ -612,6 +633,7 @@ func (l *mariadbLab) preparedTexts(t *testing.T, heard *listener) {
 	for _, n := range got {
 		sum += n
 	}
+
 	var digests counts
 	require.Eventually(t, func() bool {
 		digests = heard.digests(t, id)

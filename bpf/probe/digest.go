@@ -70,6 +70,7 @@ func (dt *digestTable) MapText(id string, hash uint64, digest uint32, holds Audi
 	if digest < DigestOther || digest == DigestBatch {
 		return fmt.Errorf("map text: digest %d is reserved", digest)
 	}
+
 	if !server.digests[digest] {
 		err := dt.createDigest(server, digest)
 		if errors.Is(err, kernel.ErrMapFull) {
@@ -80,6 +81,7 @@ func (dt *digestTable) MapText(id string, hash uint64, digest uint32, holds Audi
 		}
 		server.digests[digest] = true
 	}
+
 	key := queryCoreTextKey{Hash: hash, Slot: server.slot}
 	value := queryCoreTextValue{Digest: digest, AuditMask: holds.operations() | textSession*boolean(holds&AuditSession != 0)}
 	if err := dt.coll.Maps["texts"].Put(&key, &value); err != nil {
@@ -116,11 +118,13 @@ func (dt *digestTable) Digests(id string) ([]DigestCounts, error) {
 	if !ok {
 		return nil, fmt.Errorf("read digests: server %q is not watched", id)
 	}
+
 	all := make([]DigestCounts, 0, len(server.digests)+4)
 	numbers := kernelDigests()
 	for digest := range server.digests {
 		numbers = append(numbers, digest)
 	}
+
 	for _, digest := range numbers {
 		counts, err := dt.digest(server, digest)
 		if err != nil {
@@ -142,9 +146,11 @@ func (dt *digestTable) ChangedDigestsOf(id string) ([]DigestCounts, error) {
 	if !ok {
 		return nil, fmt.Errorf("read digests: server %q is not watched", id)
 	}
+
 	var changed []DigestCounts
 	var v queryCoreDigestValue
-	m, key := dt.coll.Maps["digests"], queryCoreDigestKey{Slot: server.slot}
+	m := dt.coll.Maps["digests"]
+	key := queryCoreDigestKey{Slot: server.slot}
 	for _, key.Digest = range slices.AppendSeq(kernelDigests(), maps.Keys(server.digests)) {
 		err := m.Lookup(unsafe.Pointer(&key), unsafe.Pointer(&v))
 		if errors.Is(err, ebpf.ErrKeyNotExist) {
@@ -190,11 +196,13 @@ func (dt *digestTable) DropDigest(id string, digest uint32) (DigestCounts, error
 	if !ok {
 		return DigestCounts{}, fmt.Errorf("drop digest: server %q is not watched", id)
 	}
+
 	key := queryCoreDigestKey{Slot: server.slot, Digest: digest}
 	var v queryCoreDigestValue
 	if err := kernel.Take(dt.coll.Maps["digests"], &key, &v); err != nil {
 		return DigestCounts{}, fmt.Errorf("drop digest %d of server %q: %w", digest, id, err)
 	}
+
 	delete(server.digests, digest)
 	delete(server.checksums, digest)
 	dt.dropped = true
@@ -209,11 +217,13 @@ func (dt *digestTable) forgetTexts() error {
 	if !dt.dropped {
 		return nil
 	}
+
 	prepared := map[uint64]bool{}
 	err := eachPrepared(dt.coll, func(_ queryCorePreparedKey, v *queryCorePreparedValue) { prepared[v.Text] = true })
 	if err != nil {
 		return err
 	}
+
 	err = kernel.DeleteFunc(dt.coll.Maps["texts"], func(k queryCoreTextKey, v *queryCoreTextValue) bool {
 		server := dt.servers[dt.ids[k.Slot]]
 		return server == nil || !server.digests[v.Digest] && (!prepared[k.Hash] || v.AuditMask&server.Audit.operations() == 0)

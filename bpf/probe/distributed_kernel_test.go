@@ -35,8 +35,10 @@ func TestDistributedDatabases(t *testing.T) {
 }
 
 func (l *hostileLab) otherPorts(t *testing.T) {
-	id, before := l.watchAs(t, ProtocolMySQL, func(w *Watched) { w.Greets = true }), l.lost(t, nil)
-	query, ok := wire.Client(wire.Packet(0, "\x03DELETE FROM t")), wire.Server(wire.Packet(1, mysqlOK))
+	id := l.watchAs(t, ProtocolMySQL, func(w *Watched) { w.Greets = true })
+	before := l.lost(t, nil)
+	query := wire.Client(wire.Packet(0, "\x03DELETE FROM t"))
+	ok := wire.Server(wire.Packet(1, mysqlOK))
 	page := wire.Server([]byte("HTTP/1.1 200 OK\r\n\r\n" + strings.Repeat("up 1\n", 20)))
 	for _, first := range []string{"GET /metrics HTTP/1.1\r\n\r\n", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "\x16\x03\x01\x02\x00\x01"} {
 		l.play(t, wire.Client([]byte(first)), page, query, ok)
@@ -61,7 +63,11 @@ func (l *hostileLab) otherSocket(t *testing.T) {
 		defer listener.Close()
 		listeners[text] = listener
 	}
-	id := l.watchAs(t, ProtocolPostgres, func(w *Watched) { w.Reads, w.OtherSocket = true, ".s.PGSQL.9898" })
+
+	id := l.watchAs(t, ProtocolPostgres, func(w *Watched) {
+		w.Reads = true
+		w.OtherSocket = ".s.PGSQL.9898"
+	})
 	for text, listener := range listeners {
 		client, err := net.Dial("unix", listener.Addr().String())
 		require.NoError(t, err)
@@ -83,7 +89,8 @@ func transfer(t *testing.T, from, to net.Conn, data []byte) {
 }
 
 func (l *hostileLab) livenessRead(t *testing.T) {
-	id, c := l.watchAs(t, ProtocolMySQL, func(w *Watched) { w.Polls = true }), l.open(t)
+	id := l.watchAs(t, ProtocolMySQL, func(w *Watched) { w.Polls = true })
+	c := l.open(t)
 	raw, err := c.Server.SyscallConn()
 	require.NoError(t, err)
 	rows := slices.Concat(wire.Packet(1, "\x01"), wire.Packet(2, "\x03def"), slices.Repeat(wire.Packet(3, "\x05hello"), 4000))
@@ -95,6 +102,7 @@ func (l *hostileLab) livenessRead(t *testing.T) {
 			require.ErrorIs(t, err, unix.EAGAIN)
 		}
 	}
+
 	requireCounts(t, l.timer, id, counts{"select": 1, "select!": 1})
 	require.NoError(t, c.Close())
 }
@@ -102,7 +110,8 @@ func (l *hostileLab) livenessRead(t *testing.T) {
 func (l *hostileLab) prexecute(t *testing.T) {
 	header := slices.Concat(wire.Packet(1, "\x00\x07"+strings.Repeat("\x00", 15)), wire.Packet(2, "\x03def"), wire.Packet(3, mysqlEOF))
 	updated := wire.Packet(4, "\x00\x03\x00\x01\x00\x00\x00\x0fRows matched: 3")
-	row, failed := wire.Packet(4, "\x00\x00\x07abcdefg"), wire.Packet(5, "\xff\xc4\x05#22012divisor is zero")
+	row := wire.Packet(4, "\x00\x00\x07abcdefg")
+	failed := wire.Packet(5, "\xff\xc4\x05#22012divisor is zero")
 	for _, framed := range []bool{false, true} {
 		frame := func(number byte, packets ...[]byte) []byte {
 			if framed {
@@ -124,6 +133,7 @@ func (l *hostileLab) prexecute(t *testing.T) {
 			requireCounts(t, l.timer, id, counts{"other": 2, "txn": 1, "other!": 2})
 			continue
 		}
+
 		requireCounts(t, l.timer, id, counts{"update": 2, "txn": 1, "select!": 2})
 		require.EqualValues(t, 6, readDetails(t, l.timer, id)["update"].rows)
 		requireTransactions(t, l.timer, id, counts{"commit": 1})

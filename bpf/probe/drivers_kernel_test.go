@@ -25,7 +25,8 @@ type driverLab struct {
 
 func TestPostgresDriverMessages(t *testing.T) {
 	db := dbserver.Postgres(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t))
-	psql(t, db, "CREATE TABLE item (id int PRIMARY KEY, note text, must int NOT NULL DEFAULT 1); INSERT INTO item SELECT generate_series(1, 100)")
+	psql(t, db,
+		"CREATE TABLE item (id int PRIMARY KEY, note text, must int NOT NULL DEFAULT 1); INSERT INTO item SELECT generate_series(1, 100)")
 	eachFullTimer(t, func(t *testing.T, timer *Statements, heard *listener) {
 		require.NoError(t, timer.TimeDiskWaits())
 		require.Empty(t, timer.TimeSplitLimits())
@@ -55,18 +56,22 @@ func pgRun(sql string) string { return pgParse("", sql) + pgBind("") + pgExecute
 
 // The server receives 8 KiB at a time, so the longer texts come in pieces.
 func (l *driverLab) longStatements(t *testing.T) {
-	id, want := l.watch(t), map[string]digestTally{}
+	id := l.watch(t)
+	want := map[string]digestTally{}
 	c := l.dial(t)
 	for i, size := range []int{600, 9 << 10, 15 << 10} {
 		columns := "SELECT " + strings.Repeat("item.note AS a_long_name, ", size/26)
-		simple, unnamed := columns+"id FROM item WHERE id = 1", columns+"must FROM item WHERE id = 1"
-		named, name := columns+"note FROM item WHERE id = 1", fmt.Sprint("long", i)
+		simple := columns + "id FROM item WHERE id = 1"
+		unnamed := columns + "must FROM item WHERE id = 1"
+		named := columns + "note FROM item WHERE id = 1"
+		name := fmt.Sprint("long", i)
 		require.False(t, c.Send(pgParse(name, named)+pgSync()).Error)
 		for range 3 {
 			require.False(t, c.Query(simple).Error)
 			require.False(t, c.Send(pgRun(unnamed)+pgSync()).Error)
 			require.False(t, c.Send(pgBind(name)+pgExecute()+pgSync()).Error)
 		}
+
 		for _, text := range []string{simple, unnamed, named} {
 			want[text] = digestTally{calls: 3, rows: 3}
 		}
@@ -75,7 +80,11 @@ func (l *driverLab) longStatements(t *testing.T) {
 }
 
 func (l *driverLab) pipeline(t *testing.T) {
-	const slow, bad, fast = "SELECT pg_sleep(0.05)", "INSERT INTO item VALUES (1)", "SELECT id FROM item WHERE id < 3"
+	const (
+		slow = "SELECT pg_sleep(0.05)"
+		bad  = "INSERT INTO item VALUES (1)"
+		fast = "SELECT id FROM item WHERE id < 3"
+	)
 	id := l.watch(t)
 	c := l.dial(t)
 	for range 4 {
@@ -84,6 +93,7 @@ func (l *driverLab) pipeline(t *testing.T) {
 			c.Receive()
 		}
 	}
+
 	times := l.heard.requireTallies(t, id, map[string]digestTally{
 		slow: {calls: 4, rows: 4}, bad: {calls: 4, errors: 4}, fast: {calls: 8, rows: 16},
 	})
@@ -93,7 +103,11 @@ func (l *driverLab) pipeline(t *testing.T) {
 }
 
 func (l *driverLab) batches(t *testing.T) {
-	const update, touch, sleep = "UPDATE item SET must = 2 WHERE id = 1", "UPDATE item SET note = 'a' WHERE id = 2", "SELECT pg_sleep(0.05)"
+	const (
+		update = "UPDATE item SET must = 2 WHERE id = 1"
+		touch  = "UPDATE item SET note = 'a' WHERE id = 2"
+		sleep  = "SELECT pg_sleep(0.05)"
+	)
 	id := l.watch(t)
 	c := l.dial(t)
 	require.False(t, c.Send(pgRun("BEGIN")+strings.Repeat(pgRun(update), 300)+pgSync()).Error)
@@ -102,7 +116,8 @@ func (l *driverLab) batches(t *testing.T) {
 	require.False(t, c.Send(pgRun(sleep)+pgRun(touch)+pgSync()).Error)
 	got, _ := l.heard.tallies(t, id)
 	const batch = "batch: " + sleep + "; " + touch
-	require.Eventually(t, func() bool { got, _ = l.heard.tallies(t, id); return got[batch].calls == 2 }, 45*time.Second, 20*time.Millisecond)
+	require.Eventually(t, func() bool { got, _ = l.heard.tallies(t, id); return got[batch].calls == 2 }, 45*time.Second,
+		20*time.Millisecond)
 	times := l.heard.requireTallies(t, id, map[string]digestTally{
 		"BEGIN": {batched: 1}, update: {calls: 300, rows: 300}, "COMMIT": {calls: 1},
 		touch: {batched: 3}, sleep: {batched: 2}, batch: {calls: 2, rows: got[batch].rows},
@@ -114,7 +129,8 @@ func (l *driverLab) batches(t *testing.T) {
 func (l *driverLab) comments(t *testing.T) {
 	trace := func(i int) string { return fmt.Sprintf("00-%032x-%016x-01", i+1, i+7) }
 	c := l.dial(t)
-	id, want := l.watchSlow(t, time.Nanosecond), map[string]digestTally{}
+	id := l.watchSlow(t, time.Nanosecond)
+	want := map[string]digestTally{}
 	var traces []string
 	for _, form := range []string{
 		"SELECT 1 /*action='a%%2Fb',traceparent='%s'*/", "/* traceparent=%s */ SELECT 1", "SELECT 1; -- traceparent='%s'",
@@ -128,12 +144,15 @@ func (l *driverLab) comments(t *testing.T) {
 			l.heard.slowRecords(t, id, len(traces)) // by then its text has a digest
 		}
 	}
+
 	// A literal is no comment, and a prepared statement has its trace only once.
-	literal, prepared := "SELECT 'traceparent="+trace(99)+"'", "SELECT 2, id FROM item LIMIT 1 /*traceparent='"+trace(50)+"'*/"
+	literal := "SELECT 'traceparent=" + trace(99) + "'"
+	prepared := "SELECT 2, id FROM item LIMIT 1 /*traceparent='" + trace(50) + "'*/"
 	c.Query(literal)
 	c.Send(pgParse("traced", prepared) + pgBind("traced") + pgExecute() + pgSync())
 	c.Send(pgBind("traced") + pgExecute() + pgSync())
-	want[literal], want[prepared] = digestTally{calls: 1, rows: 1}, digestTally{calls: 2, rows: 2}
+	want[literal] = digestTally{calls: 1, rows: 1}
+	want[prepared] = digestTally{calls: 2, rows: 2}
 	traces = append(traces, "", trace(50), "")
 	l.heard.requireTallies(t, id, want)
 	for i, r := range l.heard.slowRecords(t, id, len(traces)) {
@@ -142,7 +161,10 @@ func (l *driverLab) comments(t *testing.T) {
 }
 
 func (l *driverLab) cursors(t *testing.T) {
-	const query, declare = "SELECT id FROM item", `DECLARE "c_1" NO SCROLL CURSOR FOR SELECT note FROM item`
+	const (
+		query   = "SELECT id FROM item"
+		declare = `DECLARE "c_1" NO SCROLL CURSOR FOR SELECT note FROM item`
+	)
 	c := l.dial(t)
 	c.Query("BEGIN")
 	id := l.watch(t)
@@ -153,11 +175,13 @@ func (l *driverLab) cursors(t *testing.T) {
 			require.False(t, c.Send(fetch).Error)
 		}
 	}
+
 	c.Query(declare)
 	c.Query(`FETCH FORWARD 60 FROM "c_1"`)
 	c.Send(pgRun(`FETCH FORWARD 60 FROM "c_1"`) + pgSync())
 	c.Query(`CLOSE "c_1"`)
-	l.heard.requireTallies(t, id, map[string]digestTally{query: {calls: 8, rows: 200}, declare: {calls: 3, rows: 100}, `CLOSE "c_1"`: {calls: 1}})
+	l.heard.requireTallies(t, id,
+		map[string]digestTally{query: {calls: 8, rows: 200}, declare: {calls: 3, rows: 100}, `CLOSE "c_1"`: {calls: 1}})
 	c.Query("ROLLBACK")
 }
 
@@ -241,6 +265,7 @@ func (l *driverLab) abandoned(t *testing.T) {
 		if interval == "0" {
 			holder.Query("SELECT pg_advisory_unlock(42)")
 		}
+
 		require.Eventually(t, func() bool {
 			got, _ := l.heard.tallies(t, w.ID)
 			return l.timer.Set([]Watched{w}) == nil && got[sql].calls == 1 && got[sql].abandoned == 1
@@ -286,7 +311,11 @@ func (l *driverLab) timeSplit(t *testing.T) {
 
 func TestPipelinesOfRedis(t *testing.T) {
 	db := dbserver.Redis(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t))
-	const get, set, keys = "*2\r\n$3\r\nGET\r\n", "*3\r\n$3\r\nSET\r\n", "*2\r\n$4\r\nKEYS\r\n"
+	const (
+		get  = "*2\r\n$3\r\nGET\r\n"
+		set  = "*3\r\n$3\r\nSET\r\n"
+		keys = "*2\r\n$4\r\nKEYS\r\n"
+	)
 	eachFullTimer(t, func(t *testing.T, timer *Statements, heard *listener) {
 		w := Watched{ID: "redis", Protocol: ProtocolRedis, Ports: []uint16{db.Port}, PIDs: dbserver.PIDs(t, db.Cgroup)}
 		require.NoError(t, timer.Set([]Watched{w}))
@@ -294,6 +323,7 @@ func TestPipelinesOfRedis(t *testing.T) {
 		for range 3 {
 			send(3, "GET none", "KEYS none*", "SET a b")
 		}
+
 		send(2, "SET a "+strings.Repeat("x", 2000)+"\r\n*2\r\n", "GET none")
 		send(50, slices.Repeat([]string{"GET none"}, 50)...)
 		heard.requireTallies(t, w.ID, map[string]digestTally{

@@ -69,7 +69,9 @@ func loginMongo(t *testing.T, o dbserver.Options, user, password string) {
 	defer conn.Close()
 	require.NoError(t, conn.SetDeadline(time.Now().Add(time.Minute)))
 	ask := func(command, payload string, more ...wire.E) string {
-		_, err := conn.Write(wire.Msg(0, append(wire.D{{Name: command, Value: int32(1)}, {Name: "payload", Value: []byte(payload)}, {Name: "$db", Value: "admin"}}, more...)))
+		_, err := conn.Write(wire.Msg(0, append(wire.D{
+			{Name: command, Value: int32(1)}, {Name: "payload", Value: []byte(payload)}, {Name: "$db", Value: "admin"},
+		}, more...)))
 		require.NoError(t, err)
 		var size [4]byte
 		_, err = io.ReadFull(conn, size[:])
@@ -97,9 +99,11 @@ func loginMongo(t *testing.T, o dbserver.Options, user, password string) {
 	require.NoError(t, err)
 	key, err := pbkdf2.Key(sha256.New, password, salted, rounds, sha256.Size)
 	require.NoError(t, err)
-	client, last := sum(key, "Client Key"), "c=biws,r="+nonce
+	client := sum(key, "Client Key")
+	last := "c=biws,r=" + nonce
 	stored := sha256.Sum256(client)
 	proof := make([]byte, sha256.Size)
 	subtle.XORBytes(proof, client, sum(stored[:], bare+","+challenge+","+last))
-	require.Contains(t, ask("saslContinue", last+",p="+base64.StdEncoding.EncodeToString(proof), wire.E{Name: "conversationId", Value: int32(1)}), "v=")
+	require.Contains(t,
+		ask("saslContinue", last+",p="+base64.StdEncoding.EncodeToString(proof), wire.E{Name: "conversationId", Value: int32(1)}), "v=")
 }

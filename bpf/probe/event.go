@@ -216,10 +216,12 @@ func (er *eventReader) deliver(ctx context.Context, src source, h EventHandler) 
 		if ended.IsZero() && ctx.Err() != nil {
 			ended = time.Now()
 		}
+
 		raw, err := src.read()
 		if err == nil {
 			d.dispatch(raw)
 		}
+
 		d.drainLogouts()
 		if er.syscalls {
 			er.peers.maintain(err != nil)
@@ -250,16 +252,19 @@ func (d *dispatcher) dispatch(raw []byte) {
 	if len(raw) < int(unsafe.Sizeof(head)) {
 		return
 	}
+
 	fill(&head, raw)
 	if int(head.Kind) < len(d.reader.events) {
 		d.reader.events[head.Kind].Add(1)
 	}
+
 	d.reader.mu.RLock()
 	id, ok := d.reader.ids[head.Slot]
 	d.reader.mu.RUnlock()
 	if !ok {
 		return
 	}
+
 	switch head.Kind {
 	case eventText:
 		d.dispatchText(id, &head, raw)
@@ -292,14 +297,17 @@ func (d *dispatcher) dispatchText(id string, head *queryCoreEventHead, raw []byt
 	if int(e.size) > d.reader.maxText() || front+int(e.size) > len(raw) {
 		return
 	}
+
 	t := Text{
 		ID: id, Protocol: Protocol(head.Protocol), Hash: e.hash, Prepared: head.Detail != 0,
 		Length: e.length, Text: raw[front : front+int(e.size)], Sender: head.Connection,
 	}
 	defer clear(t.Text)
 	if !d.reader.syscalls {
-		t.Connection, t.Client = head.Connection, client(head)
+		t.Connection = head.Connection
+		t.Client = client(head)
 	}
+
 	switch t.Protocol {
 	case ProtocolPostgres:
 		t.Truncated = e.length > e.size && bytes.IndexByte(t.Text, 0) < 0
@@ -311,6 +319,7 @@ func (d *dispatcher) dispatchText(id string, head *queryCoreEventHead, raw []byt
 	case ProtocolRedis:
 		t.Operation = operationName(head.Operation)
 	}
+
 	a := d.reader.automaton()
 	if !d.reader.isHashOf(&t, head.Operation, a.table) {
 		return // overwritten meanwhile; its statements stay uncounted or unsampled
@@ -332,6 +341,7 @@ func (d *dispatcher) dispatchBatch(id string, raw []byte) {
 			t.Members = append(t.Members, BatchMember{Hash: member})
 		}
 	}
+
 	if len(t.Members) > 0 {
 		d.h.Text(&t)
 	}
@@ -349,21 +359,31 @@ func (d *dispatcher) dispatchRecord(id string, raw []byte) {
 	if r.Batched {
 		r.Ended = time.Now()
 	} else {
-		r.Slow, r.Failed = why&recordSlow != 0, why&recordFailed != 0
+		r.Slow = why&recordSlow != 0
+		r.Failed = why&recordFailed != 0
 		r.Audited = why&recordAudited != 0
 		r.Unclear = r.Audited && why&recordUnclear != 0
 		r.Aborted = why&recordAborted != 0
 		r.Abandoned = !d.reader.syscalls && why&recordAbandoned != 0
-		r.Statements, r.Error = e.Statements, e.Head.Error != 0
+		r.Statements = e.Statements
+		r.Error = e.Head.Error != 0
 		if e.Code != 0 {
 			r.Code = errorCode(Protocol(e.Head.Protocol), e.Code)
 		}
-		r.Ended, r.Duration = d.clock.wallTime(e.Head.At), time.Duration(e.Duration)
-		r.FirstByte, r.Blocked = time.Duration(e.First), time.Duration(e.Blocked)
-		r.RequestBytes, r.ResponseBytes, r.Rows = e.In, e.Out, e.Rows
+
+		r.Ended = d.clock.wallTime(e.Head.At)
+		r.Duration = time.Duration(e.Duration)
+		r.FirstByte = time.Duration(e.First)
+		r.Blocked = time.Duration(e.Blocked)
+		r.RequestBytes = e.In
+		r.ResponseBytes = e.Out
+		r.Rows = e.Rows
 		r.Time = d.reader.split(e.Duration, e.Blocked, e.Duration-min(e.Duration, e.Spent.offCPU()), &e.Spent)
-		r.Traceparent, r.Rest, r.Tracked = traceparent(e.Trace[:]), e.Rest != 0, e.Tracked != 0
+		r.Traceparent = traceparent(e.Trace[:])
+		r.Rest = e.Rest != 0
+		r.Tracked = e.Tracked != 0
 	}
+
 	if d.reader.syscalls {
 		d.addPeer(&r, &e.Head)
 	}
@@ -425,16 +445,20 @@ func (d *dispatcher) dispatchSession(id string, raw []byte) {
 		if e.Head.Error != 0 {
 			session.Event = SessionRefused
 		}
+
 		x := d.hellos.take(key, session.Client)
-		session.User, session.Database = x.names[0], x.names[1]
-		session.Application, session.Encoding = x.application, x.encoding
+		session.User = x.names[0]
+		session.Database = x.names[1]
+		session.Application = x.application
+		session.Encoding = x.encoding
 		// After any other error, the server may have rejected the header itself.
 		if session.Event == SessionLogin || mysqlLoginErrors[session.Code] {
 			session.Source = x.source
 		}
 	case sessionUnclear:
 		session.Source = d.hellos.take(key, session.Client).source
-		session.Event, session.Unclear = SessionLogin, true
+		session.Event = SessionLogin
+		session.Unclear = true
 	case sessionRejectedEarly:
 		d.hellos.take(key, session.Client) // left by an earlier user of the descriptor
 		session.Event = SessionRefused
@@ -446,6 +470,7 @@ func (d *dispatcher) dispatchSession(id string, raw []byte) {
 	default:
 		return
 	}
+
 	if d.reader.syscalls && (session.Event == SessionLogin || session.Event == SessionRefused) {
 		session.Peer = d.reader.peers.login(queryOf(&e.Head), session.Event == SessionLogin)
 	}
@@ -454,14 +479,16 @@ func (d *dispatcher) dispatchSession(id string, raw []byte) {
 
 // saveHello keeps what a client has sent until the server's reply.
 func (d *dispatcher) saveHello(e *queryCoreSessionEvent) {
-	x, p := hello{client: client(&e.Head)}, Protocol(e.Head.Protocol)
+	x := hello{client: client(&e.Head)}
+	p := Protocol(e.Head.Protocol)
 	switch e.Head.Detail {
 	case sessionProxy:
 		x.source = proxySource(prefix(e.Names[:], e.Code))
 	case sessionDatabase:
 		x.names[1] = word(prefix(e.Names[:], e.Code))
 	default:
-		x.names, x.source = names(p, e.Names[:], e.Code), d.hellos.take(e.Head.Connection, x.client).source
+		x.names = names(p, e.Names[:], e.Code)
+		x.source = d.hellos.take(e.Head.Connection, x.client).source
 		if d.reader.syscalls {
 			d.reader.peers.hello(queryOf(&e.Head))
 		} else {
@@ -500,7 +527,10 @@ func client(head *queryCoreEventHead) netip.AddrPort {
 
 // addrPort decodes an address from the kernel.
 func addrPort(family uint8, address [16]uint8, port uint16) netip.AddrPort {
-	const inet, inet6 = 2, 10 // AF_INET, AF_INET6
+	const (
+		inet  = 2
+		inet6 = 10
+	) // AF_INET, AF_INET6
 	switch family {
 	case inet:
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte(address[:4])), port)
@@ -519,7 +549,8 @@ type eventClock struct {
 
 func (c *eventClock) wallTime(at uint64) time.Time {
 	if time.Duration(at) >= c.monotonic {
-		c.wall, c.monotonic = time.Now(), monotonic()
+		c.wall = time.Now()
+		c.monotonic = monotonic()
 	}
 	return c.wall.Add(time.Duration(at) - c.monotonic)
 }

@@ -31,7 +31,10 @@ const slotA = 7
 
 func newDispatcher() (*dispatcher, *told) {
 	h := &told{}
-	return &dispatcher{reader: &eventReader{registry: &registry{ids: map[uint32]string{slotA: "a"}}, logouts: make(chan Session, 1)}, h: h}, h
+	return &dispatcher{
+		reader: &eventReader{registry: &registry{ids: map[uint32]string{slotA: "a"}}, logouts: make(chan Session, 1)},
+		h:      h,
+	}, h
 }
 
 // raw is the memory of an event.
@@ -124,6 +127,7 @@ func TestUnfinishedLoginsDoNotBlockOthers(t *testing.T) {
 	for i := range lost {
 		d.dispatch(sessionOf(uint64(i), sessionHello, 1, time.Second, fmt.Sprintf("user\x00u%d\x00\x00", i)))
 	}
+
 	require.LessOrEqual(t, len(d.hellos.young)+len(d.hellos.old), 2*maxHellos)
 	d.dispatch(sessionOf(lost-1, sessionLogin, 1, time.Second, ""))
 	d.dispatch(sessionOf(lost-maxHellos, sessionLogin, 1, time.Second, ""))
@@ -158,10 +162,16 @@ func TestATextThatWasOverwrittenIsNotTold(t *testing.T) {
 // is within its bounds.
 func FuzzEvents(f *testing.F) {
 	text := []byte("SELECT 'x'")
-	e := queryCoreTextEvent{Head: queryCoreEventHead{Slot: slotA, Kind: eventText}, Hash: textHash(0, 0, text, 10, shaped), Length: 10, Size: 10}
+	e := queryCoreTextEvent{
+		Head:   queryCoreEventHead{Slot: slotA, Kind: eventText},
+		Hash:   textHash(0, 0, text, 10, shaped),
+		Length: 10,
+		Size:   10,
+	}
 	copy(e.Text[:], text)
 	f.Add(raw(e), []byte{})
-	f.Add(raw(queryCoreRecordEvent{Head: queryCoreEventHead{Slot: slotA, Kind: eventRecord, Detail: 15, Operation: 200}, Code: 1<<64 - 1}), []byte{1})
+	f.Add(raw(queryCoreRecordEvent{Head: queryCoreEventHead{Slot: slotA, Kind: eventRecord, Detail: 15, Operation: 200}, Code: 1<<64 - 1}),
+		[]byte{1})
 	f.Add(sessionOf(1, sessionHello, 1, 0, "user\x00u\x00database\x00d\x00\x00"), sessionOf(1, sessionLogin, 1, 1, ""))
 	f.Add(sessionOf(1, sessionHello, 1, 0, strings.Repeat("user", 32)), sessionOf(1, sessionLogout, 1, 1, ""))
 	f.Add(sessionOf(1, sessionProxy, 1, 0, "PROXY TCP4 10.0.0.5 10.0.0.2 7 3306\r"), sessionOf(1, sessionLogin, 1, 1, ""))
@@ -184,12 +194,14 @@ func FuzzEvents(f *testing.F) {
 				require.Equal(t, x.Hash, textHash(x.Protocol, operation, x.Text, x.Length, shaped))
 			}
 		}
+
 		for _, r := range h.records {
 			require.Equal(t, "a", r.ID)
 			require.Contains(t, operationNames(), r.Operation)
 			require.LessOrEqual(t, len(r.Code), 20)
 			require.Equal(t, r.Client.IsValid(), r.Client != netip.AddrPort{})
 		}
+
 		for _, s := range h.sessions {
 			require.Equal(t, "a", s.ID)
 			require.NotZero(t, s.Event)

@@ -40,14 +40,18 @@ const unusedSlot = 1 << 31
 // crowd fills a map with entries of unusedSlot, and returns a function that removes them.
 func crowd[K, V any](t *testing.T, m *ebpf.Map, key func(uint32) K, value V) func() {
 	t.Helper()
-	keys, values := make([]K, m.MaxEntries()), make([]V, m.MaxEntries())
+	keys := make([]K, m.MaxEntries())
+	values := make([]V, m.MaxEntries())
 	for i := range keys {
-		keys[i], values[i] = key(uint32(i)), value
+		keys[i] = key(uint32(i))
+		values[i] = value
 	}
+
 	n, err := m.BatchUpdate(keys, values, nil)
 	if err != nil {
 		require.ErrorIs(t, err, kernel.ErrMapFull, "%s", m)
 	}
+
 	require.NotZero(t, n)
 	return func() {
 		t.Helper()
@@ -71,7 +75,8 @@ func (l *hostileLab) fullConnections(t *testing.T) {
 		health, err := l.timer.Health()
 		return err == nil && (l.timer.syscalls || health.Maps["connections"].Entries == 1)
 	}, 45*time.Second, 10*time.Millisecond)
-	empty := crowd(t, l.timer.coll.Maps["connections"], func(i uint32) uint64 { return 1<<63 | uint64(i) }, queryCoreConnection{Slot: unusedSlot})
+	empty := crowd(t, l.timer.coll.Maps["connections"], func(i uint32) uint64 { return 1<<63 | uint64(i) },
+		queryCoreConnection{Slot: unusedSlot})
 	before := l.lost(t, nil)
 	fresh := l.open(t)
 	l.ask(t, fresh, "DELETE FROM t")
@@ -112,7 +117,8 @@ func (l *hostileLab) fullTransactions(t *testing.T) {
 		require.NoError(t, c.Ask(pgAsk("BEGIN"), append(wire.PG('C', "BEGIN\x00"), wire.PG('Z', "T")...)))
 		require.NoError(t, c.Ask(pgAsk("COMMIT"), pgAnswer("COMMIT")))
 	}
-	empty := crowd(t, l.timer.coll.Maps["transactions"], func(i uint32) queryCoreDigestKey { return queryCoreDigestKey{Slot: unusedSlot, Digest: i} }, queryCoreDistribution{})
+	empty := crowd(t, l.timer.coll.Maps["transactions"],
+		func(i uint32) queryCoreDigestKey { return queryCoreDigestKey{Slot: unusedSlot, Digest: i} }, queryCoreDistribution{})
 	before := l.lost(t, nil)
 	commit()
 	requireCounts(t, l.timer, id, counts{"txn": 2})
@@ -133,11 +139,13 @@ func (l *hostileLab) fullDigests(t *testing.T) {
 	id := l.watch(t, ProtocolPostgres)
 	_, err := l.timer.DropDigest(id, DigestNone) // as if the map had been full before Set
 	require.NoError(t, err)
-	empty := crowd(t, l.timer.coll.Maps["digests"], func(i uint32) queryCoreDigestKey { return queryCoreDigestKey{Slot: unusedSlot, Digest: i} }, queryCoreDigestValue{})
+	empty := crowd(t, l.timer.coll.Maps["digests"],
+		func(i uint32) queryCoreDigestKey { return queryCoreDigestKey{Slot: unusedSlot, Digest: i} }, queryCoreDigestValue{})
 	require.ErrorIs(t, l.timer.MapText(id, 1, FirstDigest, 0), ErrDigestsFull)
 	before := l.lost(t, nil)
 	c := l.open(t)
-	require.NoError(t, c.Ask(append(wire.PG('P', "s\x00SELECT 1\x00\x00\x00"), wire.PG('S', "")...), append(wire.PG('1', ""), wire.PG('Z', "I")...)))
+	require.NoError(t,
+		c.Ask(append(wire.PG('P', "s\x00SELECT 1\x00\x00\x00"), wire.PG('S', "")...), append(wire.PG('1', ""), wire.PG('Z', "I")...)))
 	requireCounts(t, l.timer, id, counts{"prepare": 1})
 	require.Positive(t, l.lost(t, before)["digests_full"])
 	empty()
@@ -154,7 +162,8 @@ func (l *hostileLab) fullErrors(t *testing.T) {
 	c := l.open(t)
 	fail(c, "42703")
 	requireCounts(t, l.timer, id, counts{"select!": 1})
-	empty := crowd(t, l.timer.coll.Maps["errors"], func(i uint32) queryCoreErrorKey { return queryCoreErrorKey{Slot: unusedSlot, Code: uint64(i)} }, uint64(0))
+	empty := crowd(t, l.timer.coll.Maps["errors"],
+		func(i uint32) queryCoreErrorKey { return queryCoreErrorKey{Slot: unusedSlot, Code: uint64(i)} }, uint64(0))
 	before := l.lost(t, nil)
 	fail(c, "42P01")
 	fail(c, "42703")
@@ -174,11 +183,13 @@ func (l *hostileLab) manyErrors(t *testing.T) {
 	want := map[string]uint64{"": 36}
 	for i := range 100 {
 		code := fmt.Sprintf("U%04d", i)
-		require.NoError(t, c.Ask(pgAsk("SELECT x"), append(wire.PG('E', "SERROR\x00VERROR\x00C"+code+"\x00Mno\x00\x00"), wire.PG('Z', "I")...)))
+		require.NoError(t,
+			c.Ask(pgAsk("SELECT x"), append(wire.PG('E', "SERROR\x00VERROR\x00C"+code+"\x00Mno\x00\x00"), wire.PG('Z', "I")...)))
 		if i < 64 {
 			want[code] = 1
 		}
 	}
+
 	require.NoError(t, c.Close())
 	requireCounts(t, l.timer, id, counts{"select!": 100})
 	requireErrors(t, l.timer, id, want)
@@ -252,15 +263,19 @@ func TestTheBudgetOfEventsHolds(t *testing.T) {
 			asked := 0
 			ask := func(c *wire.Conn) {
 				asked++
-				require.NoError(t, c.Ask(wire.Packet(0, fmt.Sprintf("\x03SELECT c%d", asked)), wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00")))
+				require.NoError(t,
+					c.Ask(wire.Packet(0, fmt.Sprintf("\x03SELECT c%d", asked)), wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00")))
 			}
-			busy, resting := l.open(t), make([]*wire.Conn, 5)
+			busy := l.open(t)
+			resting := make([]*wire.Conn, 5)
 			for i := range resting {
 				resting[i] = l.open(t)
 				ask(resting[i])
 			}
+
 			time.Sleep(1100 * time.Millisecond)
-			began, before := time.Now(), l.lost(t, nil)
+			began := time.Now()
+			before := l.lost(t, nil)
 			asked = 0
 			for _, c := range resting {
 				ask(c)
@@ -268,6 +283,7 @@ func TestTheBudgetOfEventsHolds(t *testing.T) {
 					ask(busy)
 				}
 			}
+
 			told := 2*asked - int(l.lost(t, before)["budget"])
 			seconds := time.Since(began).Seconds()
 			t.Logf("%d of %d events in %.1f s", told, 2*asked, seconds)
@@ -283,7 +299,8 @@ func TestTheBudgetOfEventsHolds(t *testing.T) {
 func (l *hostileLab) allow(t *testing.T, id string, events uint32) {
 	t.Helper()
 	server := l.timer.servers[id]
-	place, rules := server.slot%maxServers, server.rules()
+	place := server.slot % maxServers
+	rules := server.rules()
 	rules.Budget = events
 	require.NoError(t, l.timer.coll.Maps["rules"].Put(&place, &rules))
 }

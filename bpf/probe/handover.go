@@ -74,12 +74,14 @@ func (ps *preparedTable) HandOver(name func(id string, digest uint32, key uint64
 	if err != nil {
 		return Handover{}, fmt.Errorf("hand prepared statements over: %w", err)
 	}
+
 	texts := map[queryCoreTextKey]uint64{}
 	err = eachPrepared(ps.coll, func(k queryCorePreparedKey, v *queryCorePreparedValue) {
 		c, ok := places[k.Connection]
 		if !ok {
 			return
 		}
+
 		text := queryCoreTextKey{Hash: v.Text, Slot: c.slot}
 		if _, known := texts[text]; !known && v.Text != 0 {
 			var counts queryCoreTextValue
@@ -89,12 +91,14 @@ func (ps *preparedTable) HandOver(name func(id string, digest uint32, key uint64
 				texts[text] = name(ids[c.slot], 0, v.Text)
 			}
 		}
+
 		p := &h.Connections[c.place]
 		p.Statements = append(p.Statements, PreparedStatement{k.Statement, texts[text], v.Operation})
 	})
 	if err != nil {
 		return Handover{}, fmt.Errorf("hand prepared statements over: %w", err)
 	}
+
 	h.Connections = slices.DeleteFunc(h.Connections, func(c PreparedConnection) bool { return len(c.Statements) == 0 })
 	return h, nil
 }
@@ -104,6 +108,7 @@ func (ps *preparedTable) TakeOver(h Handover) error {
 	if h.Way != ps.way() {
 		return fmt.Errorf("import prepared statements: connections were identified by %s and are now identified by %s", h.Way, ps.way())
 	}
+
 	ps.tookOver = time.Now()
 	for _, c := range h.Connections {
 		if ps.syscalls && (c.Socket == 0 || socketAt(ps.proc, c.Name) != c.Socket) {

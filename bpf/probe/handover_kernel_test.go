@@ -21,16 +21,20 @@ type insertion struct {
 }
 
 func insertionOf(p Protocol) insertion {
-	ready, sync := wire.PG('Z', "I"), wire.PG('S', "")
+	ready := wire.PG('Z', "I")
+	sync := wire.PG('S', "")
 	if p == ProtocolPostgres {
 		return insertion{
-			p, "INSERT INTO t VALUES ($1)", slices.Concat(wire.PG('P', "s1\x00INSERT INTO t VALUES ($1)\x00\x00\x00"), sync), slices.Concat(wire.PG('1', ""), ready),
+			p, "INSERT INTO t VALUES ($1)", slices.Concat(wire.PG('P', "s1\x00INSERT INTO t VALUES ($1)\x00\x00\x00"), sync),
+			slices.Concat(wire.PG('1', ""), ready),
 			slices.Concat(wire.PG('B', "\x00s1\x00\x00\x00\x00\x00\x00\x00"), wire.PG('E', "\x00\x00\x00\x00\x00"), sync),
 			slices.Concat(wire.PG('2', ""), wire.PG('C', "INSERT 0 1\x00"), ready),
 		}
 	}
+
 	return insertion{
-		p, "INSERT INTO t VALUES (?)", wire.Packet(0, "\x16INSERT INTO t VALUES (?)"), wire.Packet(1, "\x00\x07\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"),
+		p, "INSERT INTO t VALUES (?)", wire.Packet(0, "\x16INSERT INTO t VALUES (?)"),
+		wire.Packet(1, "\x00\x07\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"),
 		wire.Packet(0, "\x17\x07\x00\x00\x00\x00\x01\x00\x00\x00"), wire.Packet(1, "\x00\x01\x00\x02\x00\x00\x00"),
 	}
 }
@@ -45,7 +49,8 @@ func TestPreparedStatementsSurviveHandover(t *testing.T) {
 		l := hostileLabOf(t, timer)
 		heard, stop := listenUntil(t, timer)
 		id := l.watch(t, c.protocol)
-		open, closed := l.open(t), l.open(t)
+		open := l.open(t)
+		closed := l.open(t)
 		for _, conn := range []*wire.Conn{open, closed} {
 			require.NoError(t, conn.Ask(c.prepare, c.prepared))
 			require.NoError(t, conn.Ask(c.execute, c.done))

@@ -39,7 +39,8 @@ func textHash(protocol Protocol, operation uint8, text []byte, length uint32, as
 }
 
 func (table *queryCoreShapeTable) textHash(protocol Protocol, operation uint8, text []byte, length uint32, as hashed) uint64 {
-	w, hash := words(text), uint64(0)
+	w := words(text)
+	hash := uint64(0)
 	switch {
 	case as != shaped:
 	case protocol == ProtocolMySQL, protocol == ProtocolPostgres:
@@ -53,9 +54,11 @@ func (table *queryCoreShapeTable) textHash(protocol Protocol, operation uint8, t
 			hash = w.bsonShape()
 		}
 	}
+
 	if hash != 0 {
 		return hash
 	}
+
 	hash = mix(0xcbf29ce484222325, uint64(length))
 	for i := 0; i < len(w); i += 8 {
 		hash = mix(hash, w.at(i))
@@ -98,7 +101,9 @@ func (pr *programs) maxText() int {
 // sqlShape is sql_shape of shape.h.
 func (table *queryCoreShapeTable) sqlShape(text []byte, postgres bool) uint64 {
 	step := boolean(postgres) * shapeClasses << shapeNextShift
-	hash, word, kept := uint64(shapeSeed), uint64(0), 0
+	hash := uint64(shapeSeed)
+	word := uint64(0)
+	kept := 0
 	for _, b := range text {
 		step = table.Steps[step>>shapeNextShift+uint32(table.Classes[b])]
 		if step&shapeRaw != 0 {
@@ -110,7 +115,9 @@ func (table *queryCoreShapeTable) sqlShape(text []byte, postgres bool) uint64 {
 
 			kept++
 			if kept == 8 {
-				hash, word, kept = mix(hash, word), 0, 0
+				hash = mix(hash, word)
+				word = 0
+				kept = 0
 			}
 		}
 	}
@@ -120,14 +127,22 @@ func (table *queryCoreShapeTable) sqlShape(text []byte, postgres bool) uint64 {
 
 // bsonShape is bson_shape of shape.h.
 func (w words) bsonShape() uint64 {
-	hash, at, depth, documents := uint64(shapeSeed), 4, 1, 0
-	command, sequence, inside, kind := true, false, false, byte(0)
+	hash := uint64(shapeSeed)
+	at := 4
+	depth := 1
+	documents := 0
+	command := true
+	sequence := false
+	inside := false
+	kind := byte(0)
 	for range bsonSteps {
 		word := w.at(at)
 		if depth == 0 && !inside {
 			switch {
 			case sequence && documents < bsonDocuments:
-				at, depth, documents = at+4, 1, documents+1
+				at = at + 4
+				depth = 1
+				documents = documents + 1
 				continue
 			case !sequence && at != int(uint32(w.at(0))):
 				return 0
@@ -135,7 +150,11 @@ func (w words) bsonShape() uint64 {
 				return hash | textBit
 			}
 			w = w[:min(len(w), at+1+int(uint32(word>>8)))]
-			at, kind, command, sequence, inside = at+5, 0, false, true, true
+			at = at + 5
+			kind = 0
+			command = false
+			sequence = true
+			inside = true
 			continue
 		}
 		k := bytes.IndexByte(binary.LittleEndian.AppendUint64(make([]byte, 0, 8), word)[:7], 0)
@@ -170,7 +189,8 @@ func (w words) bsonShape() uint64 {
 		case kind == 0x03, kind == 0x04: // a document, an array
 			depth++
 		case command && kind == 0x02: // a string
-			kind, inside = 0, true
+			kind = 0
+			inside = true
 			hash = mix(hash, uint64(uint32(w.at(at))))
 		default:
 			var known bool

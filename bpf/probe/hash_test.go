@@ -42,7 +42,8 @@ func TestTextsThatDifferInLiteralsHaveOneHash(t *testing.T) {
 	} {
 		require.Equal(t, hashOf(pair[0]), hashOf(pair[1]), "%q", pair)
 		n := uint32(len(pair[0]))
-		require.NotEqual(t, textHash(ProtocolMySQL, 0, []byte(pair[0]), n, unshaped), textHash(ProtocolMySQL, 0, []byte(pair[1]), n, unshaped), "plain %q", pair)
+		require.NotEqual(t, textHash(ProtocolMySQL, 0, []byte(pair[0]), n, unshaped),
+			textHash(ProtocolMySQL, 0, []byte(pair[1]), n, unshaped), "plain %q", pair)
 	}
 }
 
@@ -103,8 +104,11 @@ func TestHashesOfPostgreSQL(t *testing.T) {
 		require.NotZero(t, hash(pair[0]), "%q", pair)
 		require.Equal(t, hash(pair[0]), hash(pair[1]), "%q", pair)
 	}
+
 	require.NotEqual(t, hash("CLOSE ALL"), hash("CLOSE c"))
-	for _, text := range []string{"SELECT 1 ` ' ` '; DROP TABLE t; SELECT ''", "SELECT $a$ b $a$", "DECLARE v_1 int", "SELECT /* /* */ */"} {
+	for _, text := range []string{
+		"SELECT 1 ` ' ` '; DROP TABLE t; SELECT ''", "SELECT $a$ b $a$", "DECLARE v_1 int", "SELECT /* /* */ */",
+	} {
 		require.Zero(t, hash(text), "%q is hashed as it is", text)
 	}
 }
@@ -116,18 +120,22 @@ func TestDocumentsOfOneShapeHaveOneHash(t *testing.T) {
 		return textHash(ProtocolMongo, operation, text, uint32(len(text)), shaped)
 	}
 	find := func(collection, field string, value any, session string) wire.D {
-		return wire.D{{Name: "find", Value: collection}, {Name: "filter", Value: wire.D{{Name: field, Value: value}, {Name: "done", Value: false}}},
+		return wire.D{{Name: "find", Value: collection},
+			{Name: "filter", Value: wire.D{{Name: field, Value: value}, {Name: "done", Value: false}}},
 			{Name: "lsid", Value: wire.D{{Name: "id", Value: []byte(session)}}}, {Name: "$db", Value: "shop"}}
 	}
 	one := hash(read, find("orders", "customer", "Ann", "0123456789abcdef"))
 	require.Equal(t, one, hash(read, find("orders", "customer", "Bartholomew", "fedcba9876543210")))
 	for _, other := range []wire.D{
-		find("invoices", "customer", "Ann", "0"), find("orders", "number", "Ann", "0"), find("orders", "customer", wire.D{{Name: "$gt", Value: "A"}}, "0"),
+		find("invoices", "customer", "Ann", "0"), find("orders", "number", "Ann", "0"),
+		find("orders", "customer", wire.D{{Name: "$gt", Value: "A"}}, "0"),
 		find("orders", "customer", int32(1), "0"),
 	} {
 		require.NotEqual(t, one, hash(read, other))
 	}
-	long, text := find("orders", "customer", "Ann", "0"), []byte(nil)
+
+	long := find("orders", "customer", "Ann", "0")
+	text := []byte(nil)
 	text = wire.Msg(0, long)[21:]
 	text[4+1+len("find")+1]++ // the length of the collection's name
 	require.NotEqual(t, one, textHash(ProtocolMongo, read, text, 0, shaped))
@@ -144,17 +152,21 @@ func TestDocumentsOfOneShapeHaveOneHash(t *testing.T) {
 func FuzzTextsOfOneHashHaveOneDigest(f *testing.F) {
 	for _, text := range []string{
 		"SELECT a1 FROM t WHERE id = 12345 AND \"b2\" < 7.5", "INSERT INTO `t` (a, b) VALUES ('it''s', 2), ('', -3)",
-		"/*!50000 SELECT */ 'x' FROM t -- it's\n", "SELECT $$a'$$, E'\\'', $1::int; DROP TABLE t", "PREPARE s FROM 'DROP TABLE t'", "SELECT `\xb1`'` FROM t",
-		"insert into t values (1, f(2)), ($1, 'a'), (3) on conflict", "/* a */ savepoint \"s_1\"; x", "declare c_1 cursor for select 1 -- a\r\n",
+		"/*!50000 SELECT */ 'x' FROM t -- it's\n", "SELECT $$a'$$, E'\\'', $1::int; DROP TABLE t", "PREPARE s FROM 'DROP TABLE t'",
+		"SELECT `\xb1`'` FROM t",
+		"insert into t values (1, f(2)), ($1, 'a'), (3) on conflict", "/* a */ savepoint \"s_1\"; x",
+		"declare c_1 cursor for select 1 -- a\r\n",
 		"fetch 1 from c_1", "select `表` = 'a' # b\n, ?, 1 /*+ c */", "select a in ($1, $2::int) /*M! 1 */",
 	} {
 		f.Add([]byte(text), 12, 3, []byte("'77"))
 		f.Add([]byte(text), 20, 0, []byte("8"))
 	}
+
 	f.Fuzz(func(t *testing.T, text []byte, at, size int, other []byte) {
 		if at < 0 || size < 0 || at > len(text) || size > len(text)-at || len(text)+len(other) > 512 {
 			return
 		}
+
 		changed := slices.Concat(text[:at], other, text[at+size:])
 		for protocol, dialect := range map[Protocol]sqltext.Dialect{ProtocolMySQL: sqltext.MySQL, ProtocolPostgres: sqltext.PostgreSQL} {
 			hash := func(text []byte) uint64 {
@@ -166,14 +178,21 @@ func FuzzTextsOfOneHashHaveOneDigest(f *testing.F) {
 			if hash(text) != hash(changed) {
 				continue
 			}
-			text, changed := text, changed
+
+			text := text
+			changed := changed
 			if protocol == ProtocolPostgres { // a zero byte ends the text
 				text, _, _ = bytes.Cut(text, []byte{0})
 				changed, _, _ = bytes.Cut(changed, []byte{0})
 			}
-			for _, known := range []sqltext.Dialect{0, sqltext.Complete, sqltext.Backslash, sqltext.NoBackslash, sqltext.SafeCharset, sqltext.QuotedNames, sqltext.QuotedStrings, sqltext.SafeCharset | sqltext.Backslash | sqltext.QuotedStrings} {
+
+			for _, known := range []sqltext.Dialect{
+				0, sqltext.Complete, sqltext.Backslash, sqltext.NoBackslash, sqltext.SafeCharset, sqltext.QuotedNames,
+				sqltext.QuotedStrings, sqltext.SafeCharset | sqltext.Backslash | sqltext.QuotedStrings,
+			} {
 				require.Equal(t, sqltext.Key(dialect|known, text), sqltext.Key(dialect|known, changed), "%q and %q", text, changed)
-				require.Equal(t, sqltext.Privileges(dialect|known, text), sqltext.Privileges(dialect|known, changed), "%q and %q", text, changed)
+				require.Equal(t, sqltext.Privileges(dialect|known, text), sqltext.Privileges(dialect|known, changed), "%q and %q",
+					text, changed)
 				if !bytes.ContainsRune(text, ';') && !bytes.ContainsRune(changed, ';') {
 					require.Equal(t, sqltext.Does(dialect|known, text), sqltext.Does(dialect|known, changed), "%q and %q", text, changed)
 				}

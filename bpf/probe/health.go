@@ -46,15 +46,18 @@ func (s *Statements) Health() (Health, error) {
 			h.Events[name] = s.events[number].Load()
 		}
 	}
+
 	digests := 0
 	s.mu.RLock()
 	for _, server := range s.servers {
 		digests += len(server.digests) + len(kernelDigests())
 	}
+
 	histograms := len(queryCoreServerTraffic{}.Used)
 	h.Maps["operations"] = Fill{len(s.servers) * histograms, MaxInstances * histograms}
 	s.mu.RUnlock()
-	transactions, errorCodes := 0, 0
+	transactions := 0
+	errorCodes := 0
 	if err := errors.Join(
 		s.refreshUse(),
 		kernel.Each(s.coll.Maps["transactions"], func(queryCoreDigestKey, *queryCoreDistribution) { transactions++ }),
@@ -62,9 +65,11 @@ func (s *Statements) Health() (Health, error) {
 	); err != nil {
 		return Health{}, err
 	}
+
 	for name, n := range map[string]int{"digests": digests, "transactions": transactions, "errors": errorCodes} {
 		h.Maps[name] = Fill{n, int(s.coll.Maps[name].MaxEntries())}
 	}
+
 	for _, t := range []sharedTable{tableConnections, tablePrepared, tablePIDs} {
 		h.Maps[t.String()] = s.fill(t)
 	}

@@ -23,6 +23,7 @@ func (tr *tlsReader) readHeld(server *watchedServer) error {
 	if err := tr.loadHeld(); err != nil {
 		return err
 	}
+
 	server.tls.held = true
 	// The counters of a new server are those of its slot's previous one, until Set resets them.
 	if previous := tr.servers[server.ID]; previous != nil && previous.slot == server.slot {
@@ -34,6 +35,7 @@ func (tr *tlsReader) readHeld(server *watchedServer) error {
 			return errNotHeld
 		}
 	}
+
 	server.tls.TLSText = TLSText{On: true, Method: TLSInPlace, Detail: "the server's request buffers"}
 	return nil
 }

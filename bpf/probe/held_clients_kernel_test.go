@@ -19,7 +19,12 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/kit/wire"
 )
 
-const comQuery, comStmtPrepare, comStmtExecute, comStmtClose = 0x03, 0x16, 0x17, 0x19
+const (
+	comQuery       = 0x03
+	comStmtPrepare = 0x16
+	comStmtExecute = 0x17
+	comStmtClose   = 0x19
+)
 
 // heldDialect has the requests that the tests need of each protocol. All of MongoDB's have the same ID.
 type heldDialect struct {
@@ -98,14 +103,17 @@ func sslRequest() string { return "\x01\xaa\x08\x00\x00\x00\x00\x01\x21" + strin
 func logInToMySQL(t testing.TB, conn net.Conn, config *tls.Config) net.Conn {
 	_, _, err := readPacket(conn)
 	require.NoError(t, err)
-	login, sequence := []byte(sslRequest()+"root\x00\x00mysql_native_password\x00"), byte(1)
+	login := []byte(sslRequest() + "root\x00\x00mysql_native_password\x00")
+	sequence := byte(1)
 	if config == nil {
 		login[1] &^= 0x08
 	} else {
 		_, err = conn.Write(wire.Packet(sequence, sslRequest()))
 		require.NoError(t, err)
-		conn, sequence = tls.Client(conn, config), 2
+		conn = tls.Client(conn, config)
+		sequence = 2
 	}
+
 	_, err = conn.Write(wire.Packet(sequence, string(login)))
 	require.NoError(t, err)
 	_, result, err := readPacket(conn)

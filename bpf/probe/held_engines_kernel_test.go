@@ -64,8 +64,12 @@ func mongoCounts(t *testing.T, db *mongo.Database) counts {
 }
 
 func (l *heldLab) likeMongoDB(t *testing.T) {
-	const clients, rounds = 8, 25
-	ctx, admin := t.Context(), l.driver(t, mongooptions.Client()).Database()
+	const (
+		clients = 8
+		rounds  = 25
+	)
+	ctx := t.Context()
+	admin := l.driver(t, mongooptions.Client()).Database()
 	user := fmt.Sprint("eve", rand.Uint32())
 	require.NoError(t, admin.RunCommand(ctx, bson.D{
 		{Key: "createUser", Value: user}, {Key: "pwd", Value: tlsPassword}, {Key: "roles", Value: bson.A{"readWrite"}},
@@ -91,6 +95,7 @@ func (l *heldLab) likeMongoDB(t *testing.T) {
 			}
 		})
 	}
+
 	l.dial(t, tlsConfig()).pipeline(slices.Repeat([][]byte{l.short, l.fetch}, 200)...)
 	all.Wait()
 	_, err := things.InsertMany(ctx, slices.Repeat([]bson.M{{"owner": -1}}, 5000)) // each refers to the request's buffer
@@ -101,6 +106,7 @@ func (l *heldLab) likeMongoDB(t *testing.T) {
 			want[operation] = n - before[operation]
 		}
 	}
+
 	t.Log(want)
 	require.EqualValues(t, clients*rounds, want["read!"])
 	requireOperations(t, l.timer, w.ID, want)
@@ -130,6 +136,7 @@ func startMongoWithTLS(t testing.TB, release string) *heldServer {
 		require.NoError(t, err)
 		pem = append(pem, part...)
 	}
+
 	both := filepath.Join(filepath.Dir(key), "both.pem")
 	require.NoError(t, os.WriteFile(both, pem, 0o600))
 	return heldServerOf(t, startTLSServer(t, "", ProtocolMongo, func(ctx context.Context, o dbserver.Options) (*dbserver.Server, error) {

@@ -60,8 +60,10 @@ func (l *heldLab) test(t *testing.T) {
 // watched returns the server under a new name.
 func (l *heldLab) watched(t testing.TB) Watched {
 	w := l.Watched
-	w.ID, w.TLSText = t.Name()+strconv.FormatUint(rand.Uint64(), 36), true
-	w.Polls, w.Pooled = w.Protocol == ProtocolMySQL, w.Protocol == ProtocolMySQL
+	w.ID = t.Name() + strconv.FormatUint(rand.Uint64(), 36)
+	w.TLSText = true
+	w.Polls = w.Protocol == ProtocolMySQL
+	w.Pooled = w.Protocol == ProtocolMySQL
 	return w
 }
 
@@ -94,6 +96,7 @@ func (l *heldLab) observe(t *testing.T, w Watched, c *heldClient) observed {
 		sum := byStart[start]
 		byStart[start] = digestTally{calls: sum.calls + d.calls, errors: sum.errors + d.errors, rows: sum.rows + d.rows}
 	}
+
 	o.Digests = byStart
 	return o
 }
@@ -173,9 +176,11 @@ func (l *heldLab) olderConnections(t *testing.T) {
 	for _, c := range clients {
 		c.ask(l.store(make([]byte, 28_000))[1], l.longReply)
 	}
+
 	for _, c := range clients {
 		c.ask(l.short)
 	}
+
 	requireCounts(t, l.timer, w.ID, counts{"insert": 2, l.reading: 4})
 	got, _ := l.timer.TLSText(w.ID)
 	require.True(t, got.On, got.Detail)
@@ -187,11 +192,13 @@ func (l *heldLab) hanging(t *testing.T) {
 	holder := l.dial(t, nil)
 	holder.ask(l.lock)
 	w := l.watch(t)
-	waiter, requests := l.dial(t, tlsConfig()), [][]byte{l.hangs}
+	waiter := l.dial(t, tlsConfig())
+	requests := [][]byte{l.hangs}
 	if l.Protocol == ProtocolMySQL {
 		requests = [][]byte{l.short, l.hangs, l.unlock}
 		if l.timer.syscalls { // it sees a later command of a pipeline only with its reply
-			requests[0], requests[1] = l.hangs, l.short
+			requests[0] = l.hangs
+			requests[1] = l.short
 		}
 	}
 	require.NoError(t, waiter.send(requests...))
@@ -238,19 +245,23 @@ func (l *heldLab) duration(t *testing.T, id, operation string) (sum time.Duratio
 func (l *heldLab) keyUpdates(t *testing.T) {
 	w := l.watch(t)
 	var exchange func(input, output string)
-	reply, want := "code", counts{"other!": 3}
+	reply := "code"
+	want := counts{"other!": 3}
 	if l.Protocol == ProtocolMySQL {
 		exchange = openSSLClient(t, "-connect", l.address(), "-starttls", "mysql")
 		exchange(framedMySQL(2, sslRequest()+"root\x00\x00mysql_native_password\x00"), "\x00\x00\x00\x02\x00\x00\x00")
-		reply, want = "missing", counts{"auth": 1, "select!": 3}
+		reply = "missing"
+		want = counts{"auth": 1, "select!": 3}
 	} else {
 		exchange = openSSLClient(t, "-connect", l.address())
 	}
+
 	exchange(string(l.failing), reply)
 	for _, update := range []string{"k\n", "K\n"} {
 		exchange(update, "KEYUPDATE\n")
 		exchange(string(l.failing), reply)
 	}
+
 	requireCounts(t, l.timer, w.ID, want)
 	lost, err := l.timer.LostOf(w.ID)
 	require.NoError(t, err)
@@ -304,6 +315,7 @@ func (l *heldLab) preparedStatements(t *testing.T) {
 		c.ask(wire.Packet(0, string(rune(comStmtPrepare))+"DELETE FROM test.held"), named(comStmtExecute, "\x00\x01\x00\x00\x00"))
 		require.NoError(t, c.send(named(comStmtClose, "")))
 	}
+
 	requireCounts(t, l.timer, w.ID, counts{"auth": 1, "prepare": statements, "delete": statements})
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		traffic, err := l.timer.trafficOf(l.timer.servers[w.ID])

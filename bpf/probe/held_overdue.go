@@ -15,7 +15,8 @@ const (
 	// maxHeldCopy is the size of the largest request that is read while it runs.
 	maxHeldCopy = 1 << 20
 	// The offsets of the request in mongod_work, and of the message in mongod_buffer: see headers/held/mongod.h.
-	mongodRequestAt, mongodMessageAt = 8, 8
+	mongodRequestAt = 8
+	mongodMessageAt = 8
 )
 
 var errNoCopy = errors.New("the request cannot be copied")
@@ -40,7 +41,9 @@ func (sa *sampler) parseHeld(key uint64, c *queryCoreConnection) error {
 	if err := sa.coll.Maps["held_streams"].Lookup(&key, &stream); err != nil || stream.Anchor == 0 {
 		return err
 	}
-	path, protocol := sa.proc.Path(int(c.Mark.Thread), "mem"), Protocol(c.Protocol)
+
+	path := sa.proc.Path(int(c.Mark.Thread), "mem")
+	protocol := Protocol(c.Protocol)
 	what := "read the memory of server " + strconv.Itoa(int(c.Slot))
 	request, err := safefile.Await(&sa.overdue.files, overdueTimeout, what, func() (heldCopy, error) {
 		return copyHeld(path, protocol, stream.Anchor)
@@ -49,10 +52,12 @@ func (sa *sampler) parseHeld(key uint64, c *queryCoreConnection) error {
 	if err != nil {
 		return err
 	}
+
 	if request.address == 0 {
 		c.Phase = phaseIdle // what it has received has needed no reply
 		return nil
 	}
+
 	err = sa.overdue.run(heldOverdueProgram, request.padded, key, c.Started, request.address, request.size)
 	return errors.Join(err, sa.coll.Maps["connections"].Lookup(&key, c))
 }

@@ -54,7 +54,8 @@ func startStandIn(t *testing.T, protocol Protocol, foreign bool) *heldServer {
 	defer socket.Close()
 	server := exec.CommandContext(t.Context(), "/proc/self/exe")
 	server.Env = []string{fmt.Sprintf("%s=%d %t %q", standInVariable, protocol, foreign, dir)}
-	server.Stdin, server.Stderr = socket, os.Stderr
+	server.Stdin = socket
+	server.Stderr = os.Stderr
 	ready, err := server.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, server.Start())
@@ -80,15 +81,18 @@ func runStandIn(settings string) error {
 	if _, err := fmt.Sscanf(settings, "%d %t %q", &protocol, &s.foreign, &dir); err != nil {
 		return err
 	}
+
 	certificate, err := tls.LoadX509KeyPair(filepath.Join(dir, "server.crt"), filepath.Join(dir, "server.key"))
 	if err != nil {
 		return err
 	}
+
 	s.config = &tls.Config{Certificates: []tls.Certificate{certificate}, DynamicRecordSizingDisabled: protocol == ProtocolMongo}
 	listener, err := net.FileListener(os.Stdin)
 	if err != nil {
 		return err
 	}
+
 	fmt.Println("ready")
 	serve := map[Protocol]func(net.Conn){ProtocolMySQL: s.serveMySQL, ProtocolMongo: s.serveMongo}[protocol]
 	for {
@@ -126,7 +130,8 @@ type standInClient struct {
 func (c *standInClient) use(conn net.Conn) {
 	const size = 16 << 10
 	c.conn = &bufferedConn{conn, bufio.NewReaderSize(conn, size)}
-	c.packets.conn, c.packets.out = c.conn, bufio.NewWriterSize(c.conn, size)
+	c.packets.out = bufio.NewWriterSize(c.conn, size)
+	c.packets.conn = c.conn
 }
 
 func (c *standInClient) read() ([]byte, error) {
@@ -229,7 +234,8 @@ type standInWork struct {
 
 // sharedBuffer returns room for a message, and the start of its buffer.
 func sharedBuffer(size uint32) (message []byte, start *byte) {
-	all, references := make([]byte, mongodMessageAt+size), uint64(1+size/32) // as if each small document had one
+	all := make([]byte, mongodMessageAt+size)
+	references := uint64(1 + size/32) // as if each small document had one
 	binary.LittleEndian.PutUint64(all, uint64(size)<<32|references)
 	return all[mongodMessageAt:], &all[0]
 }

@@ -87,8 +87,10 @@ func (l *heldLab) likeTiDB(t *testing.T) {
 		var operation string
 		var succeeded, failed uint64
 		require.NoError(t, rows.Scan(&operation, &succeeded, &failed))
-		want[operation], want[operation+"!"] = succeeded, failed
+		want[operation] = succeeded
+		want[operation+"!"] = failed
 	}
+
 	require.NoError(t, rows.Err())
 	t.Log(want)
 	require.EqualValues(t, 200, want["insert"])

@@ -25,6 +25,7 @@ func (co *counters) updateHistograms(removed []*watchedServer) error {
 			})
 		}
 	}
+
 	for _, server := range co.servers {
 		if server.histograms == nil {
 			updates.Go(func() error { return co.createHistograms(server) })
@@ -44,6 +45,7 @@ func (co *counters) createHistograms(server *watchedServer) error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("create the histograms of server %q: %w", server.ID, err), m.Close())
 	}
+
 	co.mu.Lock()
 	defer co.mu.Unlock()
 	server.histograms = m

@@ -188,7 +188,8 @@ func (l *hostileLab) spoiled(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, p := range conversations() {
 		id := l.watch(t, p.protocol)
-		began, before := time.Now(), l.lost(t, nil)
+		began := time.Now()
+		before := l.lost(t, nil)
 		for name, spoil := range spoilers() {
 			for _, s := range p.scenarios {
 				for range sized(1, 20) {
@@ -196,14 +197,17 @@ func (l *hostileLab) spoiled(t *testing.T) {
 					require.NoError(t, wire.Play(t.Context(), l.port, bad), "%s, %s, %s", p.name, name, s.Name)
 				}
 			}
+
 			want := read(t, l.timer, id)
 			good := p.scenarios[0]
 			for operation, n := range good.Want {
 				want[operation] += n
 			}
+
 			require.NoError(t, wire.Play(t.Context(), l.port, good))
 			requireCounts(t, l.timer, id, want)
 		}
+
 		ops, err := l.timer.Read(id)
 		require.NoError(t, err)
 		var sum time.Duration
@@ -212,6 +216,7 @@ func (l *hostileLab) spoiled(t *testing.T) {
 			require.LessOrEqual(t, op.FirstByte.SumNanoseconds, op.SumNanoseconds, op.Name)
 			require.LessOrEqual(t, op.BlockedNanoseconds, op.SumNanoseconds, op.Name)
 		}
+
 		require.Positive(t, sum)
 		require.Less(t, sum, time.Since(began), "one conversation at a time")
 		lost := l.lost(t, before)
@@ -238,7 +243,10 @@ func (l *hostileLab) cutLogins(t *testing.T) {
 		{ProtocolMySQL, response("\x08\x82\x08\x00", "\x0e"+password), wire.Packet(3, password+"\x00")},
 		{ProtocolMySQL, response("\x08\x02\x08\x00", "\x01\x01"+password+"\x00"), wire.Packet(3, password+"\x00")},
 		{ProtocolRedis, []byte("*3\r\n$4\r\nAUTH\r\n$3\r\neve\r\n$14\r\n"), []byte(password + "\r\n")},
-		{ProtocolRedis, []byte("*7\r\n$5\r\nHELLO\r\n$1\r\n3\r\n$4\r\nAUTH\r\n$3\r\neve\r\n$14\r\n"), []byte(password + "\r\n$7\r\nSETNAME\r\n$1\r\na\r\n")},
+		{
+			ProtocolRedis, []byte("*7\r\n$5\r\nHELLO\r\n$1\r\n3\r\n$4\r\nAUTH\r\n$3\r\neve\r\n$14\r\n"),
+			[]byte(password + "\r\n$7\r\nSETNAME\r\n$1\r\na\r\n"),
+		},
 	} {
 		id := l.watch(t, login.protocol)
 		for at := 1; at < len(login.first); at += sized(3, 1) {
@@ -250,6 +258,7 @@ func (l *hostileLab) cutLogins(t *testing.T) {
 				require.NoError(t, wire.Play(t.Context(), l.port, wire.Scenario{Steps: steps}))
 			}
 		}
+
 		answer := append(wire.PG('R', "\x00\x00\x00\x00"), wire.PG('Z', "I")...)
 		switch login.protocol {
 		case ProtocolMySQL:
@@ -257,6 +266,7 @@ func (l *hostileLab) cutLogins(t *testing.T) {
 		case ProtocolRedis:
 			answer = []byte("+OK\r\n")
 		}
+
 		whole := wire.Scenario{Steps: []wire.Step{wire.Client(login.first), wire.Server(answer)}}
 		require.NoError(t, wire.Play(t.Context(), l.port, whole))
 		heard.hearsAll(t)
@@ -285,8 +295,10 @@ func (l *hostileLab) comeAndGo(t *testing.T) {
 	n := sized(500, 10_000)
 	heard := listen(t, l.timer)
 	id := l.watch(t, ProtocolPostgres)
-	before, began := l.lost(t, nil), time.Now()
-	request, reply := pgAsk("SELECT 1"), pgAnswer("SELECT 1")
+	before := l.lost(t, nil)
+	began := time.Now()
+	request := pgAsk("SELECT 1")
+	reply := pgAnswer("SELECT 1")
 	for range n / atOnce {
 		var conns []*wire.Conn
 		for range atOnce {
@@ -298,6 +310,7 @@ func (l *hostileLab) comeAndGo(t *testing.T) {
 			require.NoError(t, c.Close())
 		}
 	}
+
 	requireCounts(t, l.timer, id, counts{"select": uint64(n)})
 	l.sweep(t, ProtocolPostgres)
 	h, err := l.timer.Health()
@@ -335,20 +348,25 @@ func (l *hostileLab) endless(t *testing.T) {
 		first, then string
 	}{
 		{ProtocolPostgres, pgAsk(text), pgAsk("DELETE FROM t"), pgAnswer("INSERT 0 1"), "insert", "delete"},
-		{ProtocolMySQL, wire.Packet(0, "\x03"+text), wire.Packet(0, "\x03DELETE FROM t"), wire.Packet(1, "\x00\x01\x00\x02\x00\x00\x00"), "insert", "delete"},
+		{
+			ProtocolMySQL, wire.Packet(0, "\x03"+text), wire.Packet(0, "\x03DELETE FROM t"), wire.Packet(1, "\x00\x01\x00\x02\x00\x00\x00"),
+			"insert", "delete",
+		},
 		{ProtocolRedis, wire.RESP("SET", "k", text), wire.RESP("PING"), []byte("+OK\r\n"), "write", "ping"},
 		// Its messages have 48 MB at most.
 		{ProtocolMongo, wire.Msg(0, wire.D{{Name: "insert", Value: "t"}, {Name: "documents", Value: text[:size/2]}}),
 			wire.Msg(0, wire.D{{Name: "delete", Value: "t"}}), wire.Msg(0, wire.D{{Name: "ok", Value: 1.0}}), "insert", "delete"},
 	} {
 		id := l.watch(t, tt.protocol)
-		before, began := l.lost(t, nil), time.Now()
+		before := l.lost(t, nil)
+		began := time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
 		pieces := slices.Collect(slices.Chunk(tt.long, 8192))
 		if tt.protocol == ProtocolMySQL {
 			pieces = wire.Pieces(tt.long)
 		}
+
 		require.NoError(t, wire.Play(ctx, l.port, wire.Scenario{Steps: []wire.Step{
 			wire.Client(pieces...), wire.Server(tt.done), wire.Client(tt.short), wire.Server(tt.done),
 		}}))
@@ -372,9 +390,15 @@ func longReplies() []longReply {
 	eof := "\xfe\x00\x00\x02\x00"
 	return []longReply{
 		{"PostgreSQL", "select", ProtocolPostgres, pgAsk("SELECT * FROM t"), append(wire.PG('D', value), pgAnswer("SELECT 1")...)},
-		{"MySQL", "select", ProtocolMySQL, wire.Packet(0, "\x03SELECT * FROM t"), slices.Concat(wire.Packet(1, "\x01"), wire.Packet(2, value), wire.Packet(3, eof))},
+		{
+			"MySQL", "select", ProtocolMySQL, wire.Packet(0, "\x03SELECT * FROM t"),
+			slices.Concat(wire.Packet(1, "\x01"), wire.Packet(2, value), wire.Packet(3, eof)),
+		},
 		{"Redis", "read", ProtocolRedis, wire.RESP("GET", "k"), fmt.Appendf(nil, "$%d\r\n%s\r\n", len(value), value)},
-		{"MongoDB", "read", ProtocolMongo, wire.Msg(0, wire.D{{Name: "find", Value: "t"}}), wire.Msg(0, wire.D{{Name: "cursor", Value: value}, {Name: "ok", Value: 1.0}})},
+		{
+			"MongoDB", "read", ProtocolMongo, wire.Msg(0, wire.D{{Name: "find", Value: "t"}}),
+			wire.Msg(0, wire.D{{Name: "cursor", Value: value}, {Name: "ok", Value: 1.0}}),
+		},
 	}
 }
 
@@ -401,10 +425,13 @@ func (l *hostileLab) neverReads(t *testing.T) {
 		require.NoError(t, c.Server.Close())
 		l.sweep(t, r.protocol)
 		// Only the system-call programs cannot tell that the client has left.
-		want, aborted := counts{r.operation: 1}, 0
+		want := counts{r.operation: 1}
+		aborted := 0
 		if l.timer.syscalls {
-			want, aborted = counts{}, 1
+			want = counts{}
+			aborted = 1
 		}
+
 		require.Equal(t, want, read(t, l.timer, id), r.name)
 		open, err := l.timer.Open()
 		require.NoError(t, err)
@@ -444,6 +471,7 @@ func (l *hostileLab) serverCloses(t *testing.T) {
 		require.NoError(t, c.Server.Close())
 		require.NoError(t, c.Client.Close())
 	}
+
 	l.sweep(t, ProtocolMySQL)
 	require.Equal(t, counts{"auth!": n}, read(t, l.timer, id))
 	require.Zero(t, l.lost(t, before)["aborted"])

@@ -53,8 +53,10 @@ func (p pointSelect) compare(b *testing.B) {
 	if p.native != "" {
 		b.Run(p.native, func(b *testing.B) { native = p.measure(b, p.start(b, true)) })
 	}
+
 	db := p.start(b, false)
-	base, probed := p.measure(b, db), map[Mode]float64{}
+	base := p.measure(b, db)
+	probed := map[Mode]float64{}
 	for _, mode := range testModes(b) {
 		b.Run(string(mode), func(b *testing.B) {
 			timer := openTimer(b, mode)
@@ -75,18 +77,23 @@ func (p pointSelect) compare(b *testing.B) {
 			p.report(b, string(mode)+"-programs", p.measurePrograms(b, db, timer), 0)
 		})
 	}
+
 	base = min(base, p.measure(b, db)) // a disturbed baseline would make all monitoring look cheaper
 	p.report(b, "unmonitored", base, 0)
 	if native > 0 {
 		native -= base
 		p.report(b, p.native, native, 0)
 	}
+
 	for _, mode := range slices.Sorted(maps.Keys(probed)) {
 		p.report(b, string(mode), probed[mode]-base, native)
 	}
 }
 
-const instructionWarmup, instructionRuns = 100, 3
+const (
+	instructionWarmup = 100
+	instructionRuns   = 3
+)
 
 // measure returns the instructions per statement of the cheapest run, because other work can only add to them.
 func (p pointSelect) measure(b *testing.B, db *dbserver.Database) float64 {
@@ -123,7 +130,8 @@ func (p pointSelect) measurePrograms(b *testing.B, db *dbserver.Database, timer 
 func (p pointSelect) report(b *testing.B, name string, value, goal float64) {
 	line := map[string]any{"name": p.name + "/" + name, "value": math.Round(value), "unit": "instructions"}
 	if goal > 0 {
-		line["goal"], line["ok"] = math.Round(goal), value < goal
+		line["goal"] = math.Round(goal)
+		line["ok"] = value < goal
 	}
 	text, err := json.Marshal(line)
 	require.NoError(b, err)

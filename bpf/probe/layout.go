@@ -27,7 +27,8 @@ type socketSample struct {
 // measureLayout finds the members of the kernel's sockets by their values in two connections, because Linux 4.19 has
 // no BTF. on_copy must be attached.
 func measureLayout(copies *ebpf.Map) (layout queryOutcomeSocketLayout, err error) {
-	closed, reset := &socketSample{received: 1237, sent: 2741}, &socketSample{received: 3559, sent: 953, reset: true}
+	closed := &socketSample{received: 1237, sent: 2741}
+	reset := &socketSample{received: 3559, sent: 953, reset: true}
 	var namespace unix.Stat_t
 	if err := errors.Join(unix.Stat("/proc/self/ns/net", &namespace), closed.take(copies), reset.take(copies)); err != nil {
 		return layout, fmt.Errorf("sample a socket: %w", err)
@@ -37,7 +38,8 @@ func measureLayout(copies *ebpf.Map) (layout queryOutcomeSocketLayout, err error
 
 func findLayout(closed, reset *socketSample, namespace uint32) (layout queryOutcomeSocketLayout, err error) {
 	const fin = 1 // it counts as a byte in bytes_received and bytes_acked, but not in bytes_sent
-	a, b := &closed.memory, &reset.memory
+	a := &closed.memory
+	b := &reset.memory
 	for _, member := range []struct {
 		name   string
 		offset *uint32
@@ -86,6 +88,7 @@ func (s *socketSample) take(copies *ebpf.Map) error {
 	if s.reset {
 		err = errors.Join(err, client.SetLinger(0))
 	}
+
 	if err := errors.Join(err, client.Close()); err != nil {
 		return err
 	}
@@ -93,6 +96,7 @@ func (s *socketSample) take(copies *ebpf.Map) error {
 		_, _ = server.Read(make([]byte, 1)) // waits for the FIN
 		server.Close()
 	}
+
 	for ; time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		if err := copies.Lookup(uint32(0), &s.memory); err != nil || s.memory.Copied != 0 {
 			return err
@@ -116,6 +120,7 @@ func loopbackPair() (client, server *net.TCPConn, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	accepted, err := listener.Accept()
 	if err != nil {
 		return nil, nil, errors.Join(err, dialed.Close())

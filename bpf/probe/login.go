@@ -39,7 +39,9 @@ type hellos struct {
 
 func (h *hellos) add(connection uint64, x hello, at time.Duration) {
 	if h.young == nil || len(h.young) >= maxHellos || at-h.since >= longestLogin {
-		h.young, h.old, h.since = map[uint64]hello{}, h.young, at
+		h.old = h.young
+		h.young = map[uint64]hello{}
+		h.since = at
 	}
 	h.young[connection] = x
 }
@@ -94,7 +96,8 @@ func startupParameters(raw []byte) (parameters map[string]string, whole bool) {
 		if !whole {
 			return parameters, false
 		}
-		parameters[string(key)], raw = string(value), rest
+		parameters[string(key)] = string(value)
+		raw = rest
 	}
 }
 

@@ -35,8 +35,10 @@ func mysqlOptions(rest []byte, login uint16) (application, encoding string) {
 		_, rest, _ = bytes.Cut(rest, []byte{0})
 	}
 	if login == 0 && len(rest) >= 2 {
-		collation, rest = binary.LittleEndian.Uint16(rest), rest[2:]
+		collation = binary.LittleEndian.Uint16(rest)
+		rest = rest[2:]
 	}
+
 	_, rest, _ = bytes.Cut(rest, []byte{0}) // the plugin
 	attributes, _, _ := mysqlString(rest)
 	for len(attributes) > 0 {
@@ -55,12 +57,15 @@ func mysqlString(b []byte) (s, rest []byte, whole bool) {
 	var size int
 	switch {
 	case len(b) > 0 && b[0] < 0xfb:
-		size, b = int(b[0]), b[1:]
+		size = int(b[0])
+		b = b[1:]
 	case len(b) > 2 && b[0] == 0xfc:
-		size, b = int(binary.LittleEndian.Uint16(b[1:])), b[3:]
+		size = int(binary.LittleEndian.Uint16(b[1:]))
+		b = b[3:]
 	default:
 		return nil, nil, false
 	}
+
 	n := min(size, len(b))
 	return b[:n], b[n:], n == size
 }

@@ -75,16 +75,26 @@ func TestMongoAnswers(t *testing.T) {
 		code    uint32
 		rows    uint64
 	}{
-		"yes":               {"find", wire.Msg(0, wire.D{{Name: "cursor", Value: wire.D{}}, ok}), "read", 0, 0},
-		"how many":          {"update", wire.Msg(0, wire.D{{Name: "n", Value: int32(3)}, {Name: "nModified", Value: int32(2)}, ok}), "update", 0, 3},
+		"yes": {"find", wire.Msg(0, wire.D{{Name: "cursor", Value: wire.D{}}, ok}), "read", 0, 0},
+		"how many": {
+			"update", wire.Msg(0, wire.D{{Name: "n", Value: int32(3)}, {Name: "nModified", Value: int32(2)}, ok}), "update", 0, 3,
+		},
 		"a count is no row": {"count", wire.Msg(0, wire.D{{Name: "n", Value: int32(3)}, ok}), "read", 0, 0},
 		"no":                {"drop", wire.Msg(0, failed), "ddl!", 26, 0},
 		"no as a number":    {"drop", wire.Msg(0, wire.D{{Name: "ok", Value: int32(0)}, {Name: "code", Value: int32(9)}}), "ddl!", 9, 0},
-		"no longer primary": {"insert", wire.Msg(0, append(wire.D{{Name: "topologyVersion", Value: wire.D{{Name: "counter", Value: int64(6)}}}}, failed...)), "insert!", 26, 0},
+		"no longer primary": {
+			"insert", wire.Msg(0, append(wire.D{{Name: "topologyVersion", Value: wire.D{{Name: "counter", Value: int64(6)}}}}, failed...)),
+			"insert!", 26, 0,
+		},
 		"a duplicate": {"insert", wire.Msg(0, wire.D{{Name: "n", Value: int32(0)},
-			{Name: "writeErrors", Value: []wire.D{{{Name: "index", Value: int32(0)}, {Name: "code", Value: int32(11000)}, {Name: "errmsg", Value: "x"}}}}, ok}), "insert!", 11000, 0},
-		"an old answer":  {"hello", wire.LegacyReply(0, wire.D{{Name: "ismaster", Value: true}, ok}), "ping", 0, 0},
-		"an old no":      {"hello", wire.LegacyReply(2, wire.D{{Name: "$err", Value: "x"}, {Name: "code", Value: int32(13)}}), "ping!", 13, 0},
+			{
+				Name:  "writeErrors",
+				Value: []wire.D{{{Name: "index", Value: int32(0)}, {Name: "code", Value: int32(11000)}, {Name: "errmsg", Value: "x"}}},
+			}, ok}), "insert!", 11000, 0},
+		"an old answer": {"hello", wire.LegacyReply(0, wire.D{{Name: "ismaster", Value: true}, ok}), "ping", 0, 0},
+		"an old no": {
+			"hello", wire.LegacyReply(2, wire.D{{Name: "$err", Value: "x"}, {Name: "code", Value: int32(13)}}), "ping!", 13, 0,
+		},
 		"compressed":     {"find", wire.MongoMessage(wire.MongoCompressed, make([]byte, 40)), "read", 0, 0},
 		"cut in the way": {"find", wire.Msg(0, failed)[:30], "read", 0, 0},
 	} {
@@ -101,7 +111,8 @@ func TestMongoAnswers(t *testing.T) {
 // A message without a reply is not a request, however it is cut.
 func TestMongoUnansweredMessagesDoNotCount(t *testing.T) {
 	l := newMongoReaders(t)
-	silent := wire.Msg(wire.MongoMoreToCome, wire.D{{Name: "insert", Value: "things"}, {Name: "documents", Value: []byte("0123456789012345678901234567890123456789")}})
+	silent := wire.Msg(wire.MongoMoreToCome,
+		wire.D{{Name: "insert", Value: "things"}, {Name: "documents", Value: []byte("0123456789012345678901234567890123456789")}})
 	asked := wire.Msg(0, wire.D{{Name: "find", Value: "things"}})
 	for name, pieces := range map[string][][]byte{
 		"whole": {silent}, "by header": split(silent), "in three": {silent[:16], silent[16:50], silent[50:]},
@@ -112,6 +123,7 @@ func TestMongoUnansweredMessagesDoNotCount(t *testing.T) {
 		require.EqualValues(t, phaseRequest, l.ask(split(asked)...), name)
 		require.Equal(t, "read", l.operation(), name)
 	}
+
 	l.reset()
 	require.EqualValues(t, phaseRequest, l.ask(append(append([]byte(nil), silent...), asked...)))
 	require.Equal(t, "read", l.operation(), "behind one read in the same call")
@@ -122,9 +134,14 @@ func TestMongoWaitsDoNotCount(t *testing.T) {
 	l := newMongoReaders(t)
 	version := wire.E{Name: "topologyVersion", Value: wire.D{{Name: "counter", Value: int64(6)}}}
 	for name, m := range map[string][]byte{
-		"a hello that waits": wire.Msg(wire.MongoExhaustAllowed, wire.D{{Name: "hello", Value: int32(1)}, {Name: "helloOk", Value: true}, version, {Name: "maxAwaitTimeMS", Value: int64(10000)}}),
-		"an old one":         wire.Msg(0, wire.D{{Name: "isMaster", Value: int32(1)}, version}),
-		"a change stream":    wire.Msg(0, wire.D{{Name: "getMore", Value: int64(9)}, {Name: "collection", Value: "things"}, {Name: "batchSize", Value: int32(9)}, {Name: "maxTimeMS", Value: int32(1000)}}),
+		"a hello that waits": wire.Msg(wire.MongoExhaustAllowed, wire.D{
+			{Name: "hello", Value: int32(1)}, {Name: "helloOk", Value: true}, version, {Name: "maxAwaitTimeMS", Value: int64(10000)},
+		}),
+		"an old one": wire.Msg(0, wire.D{{Name: "isMaster", Value: int32(1)}, version}),
+		"a change stream": wire.Msg(0, wire.D{
+			{Name: "getMore", Value: int64(9)}, {Name: "collection", Value: "things"}, {Name: "batchSize", Value: int32(9)},
+			{Name: "maxTimeMS", Value: int32(1000)},
+		}),
 	} {
 		for _, pieces := range [][][]byte{{m}, split(m)} {
 			l.reset()
@@ -132,11 +149,13 @@ func TestMongoWaitsDoNotCount(t *testing.T) {
 			require.EqualValues(t, phaseIdle, l.answer(wire.Msg(0, wire.D{{Name: "ok", Value: 1.0}})), name)
 		}
 	}
+
 	l.reset()
 	require.EqualValues(t, phaseRequest, l.ask(wire.Msg(0, wire.D{{Name: "hello", Value: int32(1)}, {Name: "helloOk", Value: true}})))
 	l.reset()
 	require.EqualValues(t, phaseRequest, l.ask(wire.Msg(wire.MongoExhaustAllowed, wire.D{{Name: "getMore", Value: int64(9)}})))
-	require.EqualValues(t, phaseIdle, l.answer(wire.Msg(wire.MongoMoreToCome, wire.D{{Name: "cursor", Value: wire.D{}}})), "more is to come")
+	require.EqualValues(t, phaseIdle, l.answer(wire.Msg(wire.MongoMoreToCome, wire.D{{Name: "cursor", Value: wire.D{}}})),
+		"more is to come")
 	require.EqualValues(t, phaseIdle, l.answer(wire.Msg(0, wire.D{{Name: "cursor", Value: wire.D{}}})))
 	require.EqualValues(t, phaseRequest, l.ask(wire.Msg(0, wire.D{{Name: "find", Value: "x"}})), "the connection counts again")
 }
@@ -145,7 +164,8 @@ func TestMongoLoginsLastUntilTheyAreDone(t *testing.T) {
 	l := newMongoReaders(t)
 	payload := wire.E{Name: "payload", Value: []byte("secret")}
 	answer := func(done bool) []byte {
-		return wire.Msg(0, wire.D{{Name: "conversationId", Value: int32(1)}, {Name: "done", Value: done}, payload, {Name: "ok", Value: 1.0}})
+		return wire.Msg(0,
+			wire.D{{Name: "conversationId", Value: int32(1)}, {Name: "done", Value: done}, payload, {Name: "ok", Value: 1.0}})
 	}
 	l.reset()
 	l.ask(split(wire.Msg(0, wire.D{{Name: "saslStart", Value: int32(1)}, payload}))...)
@@ -166,7 +186,8 @@ func TestMongoLoginsLastUntilTheyAreDone(t *testing.T) {
 	l.ask(wire.Msg(0, wire.D{{Name: "saslStart", Value: int32(1)}}))
 	l.answer(answer(false))
 	l.ask(wire.Msg(0, wire.D{{Name: "saslContinue", Value: int32(1)}}))
-	l.answer(wire.Msg(0, wire.D{{Name: "ok", Value: 0.0}, {Name: "errmsg", Value: "Authentication failed."}, {Name: "code", Value: int32(18)}}))
+	l.answer(wire.Msg(0,
+		wire.D{{Name: "ok", Value: 0.0}, {Name: "errmsg", Value: "Authentication failed."}, {Name: "code", Value: int32(18)}}))
 	require.Equal(t, "auth!", l.operation())
 	require.EqualValues(t, 18, uint32(l.state().Code))
 	require.Zero(t, l.state().Flags&reqOpen, "a refused login has finished")
@@ -181,6 +202,7 @@ func TestMongoOldAndForeignMessages(t *testing.T) {
 		require.EqualValues(t, phaseRequest, l.ask(pieces...))
 		require.Equal(t, "ping", l.operation())
 	}
+
 	for want, m := range map[string][]byte{
 		"read": find, "fetch": wire.MongoMessage(wire.MongoGetMore, make([]byte, 30)),
 		"other": wire.MongoMessage(wire.MongoCompressed, make([]byte, 30)),
@@ -192,6 +214,7 @@ func TestMongoOldAndForeignMessages(t *testing.T) {
 			require.Equal(t, want, l.operation())
 		}
 	}
+
 	for name, m := range map[string][]byte{
 		"another opcode": wire.MongoMessage(4711, make([]byte, 30)), "too small": append(make([]byte, 12), 0xdd, 7, 0, 0),
 		"cut": {1, 2, 3}, "text": []byte("GET / HTTP/1.1\r\n\r\n"),

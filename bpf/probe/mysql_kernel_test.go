@@ -198,6 +198,7 @@ func TestAFullServerRefusesLogins(t *testing.T) {
 	for n := 0; !strings.Contains(first(t, maria), "Too many connections"); n++ {
 		require.Less(t, n, 20)
 	}
+
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		heard := listen(t, timer)
 		for _, s := range []struct {
@@ -221,7 +222,12 @@ func TestAFullServerRefusesLogins(t *testing.T) {
 }
 
 func (l *mariadbLab) neighbour(t *testing.T) {
-	other := Watched{ID: "neighbour", Protocol: ProtocolMySQL, CgroupID: dbserver.CgroupID(t, dbserver.Cgroup(t)), Ports: []uint16{l.db.Port}}
+	other := Watched{
+		ID:       "neighbour",
+		Protocol: ProtocolMySQL,
+		CgroupID: dbserver.CgroupID(t, dbserver.Cgroup(t)),
+		Ports:    []uint16{l.db.Port},
+	}
 	require.NoError(t, l.timer.Set([]Watched{other}))
 	l.db.MariaDB(t, "DO 1")
 	require.Empty(t, read(t, l.timer, other.ID))
@@ -238,6 +244,7 @@ func (l *mariadbLab) compressed(t *testing.T, heard *listener) {
 		_, err := c.ExecContext(t.Context(), "DO SLEEP(0.05) /* compressed: "+comment+" */")
 		require.NoError(t, err)
 	}
+
 	require.NoError(t, errors.Join(c.Close(), pool.Close()))
 	l.settled(t, id)
 	requireCounts(t, l.timer, id, counts{"auth": 1, "other": 2})
@@ -249,6 +256,7 @@ func (l *mariadbLab) compressed(t *testing.T, heard *listener) {
 			require.GreaterOrEqual(t, time.Duration(op.SumNanoseconds), 100*time.Millisecond)
 		}
 	}
+
 	heard.hearsAll(t)
 	require.NotContains(t, strings.Join(heard.words(id), " "), "compressed:")
 }
@@ -304,6 +312,7 @@ func TestMySQLInsideTLSIsTimed(t *testing.T) {
 			_, err := c.ExecContext(t.Context(), "DO SLEEP(0.05)")
 			require.NoError(t, err)
 		}
+
 		want["tls"] += 3
 		requireCounts(t, timer, id, want)
 		ops, err := timer.Read(id)

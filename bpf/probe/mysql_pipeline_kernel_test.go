@@ -56,6 +56,7 @@ func (s readAhead) steps(exchanges []mysqlExchange) (steps []wire.Step) {
 		turn := (len(stream)-1)/s.receive + s.lag
 		due[turn] = append(due[turn], x.reply)
 	}
+
 	receives := slices.Collect(slices.Chunk(stream, s.receive))
 	for turn := range len(receives) + s.lag {
 		if turn < len(receives) {
@@ -91,12 +92,14 @@ func TestRecordedPipelinesOfTiDB(t *testing.T) {
 			readAhead{receive: tidbBuffer, send: size, merges: true},
 			readAhead{receive: 20 + size, send: tidbBuffer, merges: true, lag: 2})
 	}
+
 	eachFullTimer(t, func(t *testing.T, timer *Statements, heard *listener) {
 		l := hostileLabOf(t, timer)
 		for _, path := range []string{"testdata/tidb-eof.txt", "testdata/tidb-ok.txt"} {
 			exchanges := readExchanges(t, path)
 			login := []wire.Step{wire.Client(exchanges[0].command), wire.Server(exchanges[0].reply)}
-			id, before := l.watchAs(t, ProtocolMySQL, func(w *Watched) { w.Polls = true }), l.lost(t, nil)
+			id := l.watchAs(t, ProtocolMySQL, func(w *Watched) { w.Polls = true })
+			before := l.lost(t, nil)
 			l.allow(t, id, 1<<31)
 			l.play(t, servers[0].steps(exchanges)...) // in the receive of the login
 			l.requireRecorded(t, heard, id, 1)
@@ -138,15 +141,20 @@ func TestEveryPipelinedCommandIsAuditedOrLost(t *testing.T) {
 	const updates = 50
 	batch := slices.Repeat([]mysqlExchange{mysqlQuery("UPDATE t SET a = 1")}, updates)
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		// System call mode reads only the first command, and finds one loss per send.
 		for merges, fallbackLoss := range map[bool]uint64{false: updates - 1, true: 1} {
-			id, before := l.audit(t, ProtocolMySQL, AuditWrite), l.lost(t, nil)
+			id := l.audit(t, ProtocolMySQL, AuditWrite)
+			before := l.lost(t, nil)
 			l.play(t, readAhead{receive: tidbBuffer, send: tidbBuffer, merges: merges}.steps(batch)...)
-			counted, missed := updates, uint64(0)
+			counted := updates
+			missed := uint64(0)
 			if timer.syscalls {
-				counted, missed = 1, fallbackLoss
+				counted = 1
+				missed = fallbackLoss
 			}
+
 			requireCounts(t, timer, id, counts{"update": uint64(counted)})
 			lost := l.lost(t, before)
 			require.Equal(t, []uint64{missed, missed}, []uint64{lost["unparsed"], lost["audit"]})
@@ -163,7 +171,9 @@ func TestPipelinesOfMySQL(t *testing.T) {
 		t.Run("what cannot be read is a loss", l.unreadPipelines)
 		t.Run("a missed reply", l.missedReply)
 		t.Run("the slow command gets the time", func(t *testing.T) {
-			id, fast, slow := l.watch(t, ProtocolMySQL), mysqlQuery("DO a"), mysqlQuery("DO b")
+			id := l.watch(t, ProtocolMySQL)
+			fast := mysqlQuery("DO a")
+			slow := mysqlQuery("DO b")
 			began := time.Now()
 			l.play(t, wire.Client(slices.Concat(fast.command, slow.command, fast.command)),
 				wire.Server(fast.reply), wire.Pause(), wire.Server(slow.reply, fast.reply))
@@ -176,7 +186,11 @@ func TestPipelinesOfMySQL(t *testing.T) {
 }
 
 func (l *hostileLab) longPipelines(t *testing.T) {
-	const fullPacket, closes, executions = 1<<24 - 1, 10, 1400
+	const (
+		fullPacket = 1<<24 - 1
+		closes     = 10
+		executions = 1400
+	)
 	decoy := string(mysqlQuery("DROP TABLE t").command)
 	filled := func(start string) string { return (start + strings.Repeat(decoy, fullPacket/len(decoy)))[:fullPacket] }
 	// The sequence numbers of these replies pass through 1.
@@ -200,7 +214,8 @@ func (l *hostileLab) longPipelines(t *testing.T) {
 			mysqlQuery("UPDATE t"),
 		})
 	for _, merges := range []bool{false, true} {
-		id, before := l.watch(t, ProtocolMySQL), l.lost(t, nil)
+		id := l.watch(t, ProtocolMySQL)
+		before := l.lost(t, nil)
 		l.play(t, readAhead{receive: 2 * tidbBuffer, send: tidbBuffer, merges: merges}.steps(exchanges)...)
 		requireCounts(t, l.timer, id, counts{"select": 1, "prepare": 1, "delete": executions, "insert": 1, "update": 1})
 		require.EqualValues(t, len(rows), readDetails(t, l.timer, id)["select"].out)
@@ -210,8 +225,10 @@ func (l *hostileLab) longPipelines(t *testing.T) {
 }
 
 func (l *hostileLab) unreadPipelines(t *testing.T) {
-	update, ok := mysqlQuery("UPDATE t").command, wire.Packet(1, mysqlOK)
-	framed, compressed := wire.OceanBase20(0, "", update), wire.Compressed(0, update, false)
+	update := mysqlQuery("UPDATE t").command
+	ok := wire.Packet(1, mysqlOK)
+	framed := wire.OceanBase20(0, "", update)
+	compressed := wire.Compressed(0, update, false)
 	login := wire.Packet(1, "\x20\x82\x08\x00\x00\x00\x00\x01\x2d"+strings.Repeat("\x00", 23)+"app\x00\x00")
 	for name, tt := range map[string]struct {
 		steps []wire.Step
@@ -234,16 +251,19 @@ func (l *hostileLab) unreadPipelines(t *testing.T) {
 		}, counts{"auth": 1, "other": 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			id, before := l.audit(t, ProtocolMySQL, AuditWrite), l.lost(t, nil)
+			id := l.audit(t, ProtocolMySQL, AuditWrite)
+			before := l.lost(t, nil)
 			l.play(t, tt.steps...)
 			requireCounts(t, l.timer, id, tt.want)
 			lost := l.lost(t, before)
 			require.Equal(t, []uint64{1, 1}, []uint64{lost["unparsed"], lost["audit"]})
 		})
 	}
+
 	t.Run("a client that leaves", func(t *testing.T) {
 		const commands = 5
-		id, before := l.watch(t, ProtocolMySQL), l.lost(t, nil)
+		id := l.watch(t, ProtocolMySQL)
+		before := l.lost(t, nil)
 		l.play(t, wire.Client(slices.Repeat(update, commands)), wire.Server(ok))
 		l.sweep(t, ProtocolMySQL)
 		require.EqualValues(t, commands, read(t, l.timer, id)["update"]+l.lost(t, before)["aborted"])
@@ -251,7 +271,8 @@ func (l *hostileLab) unreadPipelines(t *testing.T) {
 }
 
 func (l *hostileLab) missedReply(t *testing.T) {
-	id, before := l.watch(t, ProtocolMySQL), l.lost(t, nil)
+	id := l.watch(t, ProtocolMySQL)
+	before := l.lost(t, nil)
 	x := mysqlQuery("SELECT a")
 	steps := []wire.Step{wire.Client(slices.Repeat(x.command, 2)), wire.Server(x.reply)}
 	steps = append(steps, slices.Repeat([]wire.Step{wire.Client(x.command), wire.Server(x.reply)}, 40)...)

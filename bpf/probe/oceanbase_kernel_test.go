@@ -19,12 +19,16 @@ func TestTextsInFramesOfOceanBase(t *testing.T) {
 	framed := wire.OceanBase20(0, "a trace", packet)
 	ok := wire.Server(wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00"))
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		id := l.watch(t, ProtocolMySQL)
 		var steps []wire.Step
-		for _, request := range [][][]byte{{packet}, {framed}, {wire.OceanBase20(0, "", packet)}, {framed[:30], framed[30:]}, {framed[:60], framed[60:]}} {
+		for _, request := range [][][]byte{
+			{packet}, {framed}, {wire.OceanBase20(0, "", packet)}, {framed[:30], framed[30:]}, {framed[:60], framed[60:]},
+		} {
 			steps = append(steps, wire.Client(request...), ok)
 		}
+
 		require.NoError(t, wire.Play(t.Context(), l.port, wire.Scenario{Calls: wire.ReadWrite, Steps: steps}))
 		requireCounts(t, timer, id, counts{"select": 5})
 		heard.requireDigests(t, id, counts{text: 5})
@@ -40,7 +44,9 @@ func TestOceanBaseConnectionUser(t *testing.T) {
 	}
 	change := wire.OceanBase20(0, "a trace", wire.Packet(0, "\x11last\x00\x06secretdb\x00"))
 	long := "mooring@payments#production_cluster_of_the_north:100001"
-	playLogins(t, ProtocolMySQL, wire.ReadWrite, []wire.Step{wire.Client(change), wire.Server(wire.OceanBase20(1, "", wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00\x00")))}, []played{
+	playLogins(t, ProtocolMySQL, wire.ReadWrite, []wire.Step{
+		wire.Client(change), wire.Server(wire.OceanBase20(1, "", wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00\x00"))),
+	}, []played{
 		{"a user", login("root@sys", ""), "root@sys"},
 		{"a user of a cluster, by its proxy", login(long, strings.Repeat("\x0c__proxy_mode\x01a", 20)), long},
 	})
@@ -61,7 +67,9 @@ func TestOceanBasePrepareAndExecute(t *testing.T) {
 	r.answer(answer)
 	require.Equal(t, "delete", r.operation())
 	require.Zero(t, r.state().Rows, "the number of the statement is none of rows")
-	for _, again := range [][]byte{request(7, ""), wire.Packet(0, "\x17\x07\x00\x00\x00\x00\x01\x00\x00\x00"), request(7, "DELETE FROM t WHERE a = ?")} {
+	for _, again := range [][]byte{
+		request(7, ""), wire.Packet(0, "\x17\x07\x00\x00\x00\x00\x01\x00\x00\x00"), request(7, "DELETE FROM t WHERE a = ?"),
+	} {
 		r.ask(again)
 		require.Equal(t, "delete", r.operation())
 		require.Equal(t, text, r.state().Text)

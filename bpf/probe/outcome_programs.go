@@ -90,7 +90,8 @@ func (or *outcomeReader) attachOutcomes() error {
 }
 
 func attachOutcomeHook(spec *ebpf.CollectionSpec, coll *ebpf.Collection, name string) (l link.Link, err error) {
-	program, hook := coll.Programs[name], spec.Programs[name].AttachTo
+	program := coll.Programs[name]
+	hook := spec.Programs[name].AttachTo
 	if name == releaseHook {
 		l, err = link.AttachTracing(link.TracingOptions{Program: program})
 	} else {
@@ -108,9 +109,11 @@ func (or *outcomeReader) watchListeners() error {
 	if coll == nil {
 		return nil
 	}
+
 	ledgers := coll.Maps["ledgers"]
 	errs := []error{kernel.DeleteFunc(ledgers, func(slot uint32, _ *queryOutcomeLedger) bool { return or.ids[slot] == "" })}
-	listeners, shared := map[queryOutcomeListenerKey]uint32{}, map[queryOutcomeListenerKey]bool{}
+	listeners := map[queryOutcomeListenerKey]uint32{}
+	shared := map[queryOutcomeListenerKey]bool{}
 	for _, server := range or.servers {
 		err := ledgers.Update(server.slot, &queryOutcomeLedger{}, ebpf.UpdateNoExist)
 		if err != nil && !errors.Is(err, ebpf.ErrKeyExist) {
@@ -119,9 +122,11 @@ func (or *outcomeReader) watchListeners() error {
 		namespace := or.namespaceOf(server)
 		for port := range portSet(server.Ports) {
 			key := queryOutcomeListenerKey{Namespace: namespace, Port: uint32(port)}
-			shared[key], listeners[key] = listeners[key] != 0, server.slot
+			shared[key] = listeners[key] != 0
+			listeners[key] = server.slot
 		}
 	}
+
 	// Servers on one port of different addresses get their sockets when they receive on them.
 	maps.DeleteFunc(listeners, func(key queryOutcomeListenerKey, _ uint32) bool { return shared[key] })
 	return errors.Join(append(errs, syncMap(coll.Maps["listeners"], listeners))...)

@@ -58,7 +58,8 @@ var (
 
 // outcomeAt decodes an index of ledger.ended.
 func outcomeAt(i int) Outcome {
-	result, rest := i%len(resultNames), i/len(resultNames)
+	result := i % len(resultNames)
+	rest := i / len(resultNames)
 	return Outcome{stageNames[rest/len(enderNames)], enderNames[rest%len(enderNames)], resultNames[result]}
 }
 
@@ -78,10 +79,12 @@ func (or *outcomeReader) Outcomes() (map[string]Outcomes, error) {
 	if coll == nil {
 		return nil, nil
 	}
+
 	var errs []error
 	if audit := coll.Programs[auditProgram]; audit != nil {
 		errs = append(errs, or.connectionTurn.run(audit, coll.Maps["connections"]), or.socketTurn.run(audit, coll.Maps["sockets"]))
 	}
+
 	clients, err := or.takeEndings(coll.Maps["endings"])
 	all := make(map[string]Outcomes, len(or.ids))
 	errs = append(errs, err, kernel.Each(coll.Maps["ledgers"], func(slot uint32, l *queryOutcomeLedger) {
@@ -141,6 +144,7 @@ func (t *auditTurn[V]) run(audit *ebpf.Program, m *ebpf.Map) error {
 	if err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return fmt.Errorf("read %s: %w", m, err)
 	}
+
 	for keys := range slices.Chunk(t.keys[:n], auditsPerRun) {
 		clear(t.arguments[copy(t.arguments[:], keys):])
 		if _, err := audit.Run(&ebpf.RunOptions{Context: t.arguments[:]}); err != nil {

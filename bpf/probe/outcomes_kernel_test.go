@@ -75,10 +75,12 @@ func (l *outcomeLab) requireEnded(t *testing.T, want ...string) (o Outcomes) {
 				got = append(got, strings.TrimSpace(strings.Join([]string{c.Stage, c.EndedBy, c.Result, c.Code}, " ")))
 			}
 		}
+
 		var ended uint64
 		for _, c := range o.Ended {
 			ended += c.Count
 		}
+
 		require.GreaterOrEqual(t, len(got), len(want), "%v", got)
 		require.EqualValues(t, len(got), ended)
 	}, time.Minute, 10*time.Millisecond)
@@ -144,6 +146,7 @@ func TestOutcomesOfPostgres(t *testing.T) {
 			l.expect(t, "an idle timeout with "+mode, failing("idle-session timeout", "psql", server+mode,
 				"-c", "SET idle_session_timeout = 100", "-c", `\! sleep 2`, "-c", "SELECT 1"), "statements server idle_closed 57P05")
 		}
+
 		l.expect(t, "a distrusted certificate", failing("certificate verify failed", "psql", distrust), "handshake client tls_failed")
 		l.expect(t, "a distrusted certificate with TLS 1.2",
 			failing("certificate verify failed", "psql", distrust+" ssl_max_protocol_version=TLSv1.2"), "handshake client tls_failed")
@@ -152,7 +155,8 @@ func TestOutcomesOfPostgres(t *testing.T) {
 			c.Start(dbserver.Message('Q', "SELECT pg_terminate_backend(pg_backend_pid())\x00"))
 		}, "statements server interrupted 57P01")
 		l.expect(t, "TCP probes", probing(db.Address()), unusedByClient, unusedByClient)
-		l.expect(t, "pg_isready", succeeding("pg_isready", "-d", server+"sslmode=require user="+dbserver.PasswordUser), "login client unused")
+		l.expect(t, "pg_isready", succeeding("pg_isready", "-d", server+"sslmode=require user="+dbserver.PasswordUser),
+			"login client unused")
 		l.expect(t, "a scanner", untilClosed(db.Address(), "GET / HTTP/1.0\r\n\r\n"), "accepted server unused")
 		t.Run("a connection that is older than the probe", func(t *testing.T) {
 			require.NoError(t, l.timer.Set(nil))
@@ -190,6 +194,7 @@ func TestOutcomesOfMariaDB(t *testing.T) {
 			}, "statements client closed")
 			l.expect(t, "wait_timeout with tls="+encryption, idle(encryption), "statements server idle_closed")
 		}
+
 		l.expect(t, "a wrong password", failing("1045", "mariadb", client("--skip-ssl", "-pwrong")...), "login server refused 1045")
 		l.expect(t, "a distrusted certificate", func(t *testing.T) {
 			pool := openMySQL(t, db, "true")
@@ -222,6 +227,7 @@ func TestOutcomesOfRedis(t *testing.T) {
 				l.requireEnded(t, "handshake server tls_failed")
 			})
 		}
+
 		l.expect(t, "an idle timeout", func(t *testing.T) {
 			defer dbserver.Run(t, "redis-cli", "-s", db.Socket, "CONFIG", "SET", "timeout", "0")
 			untilClosed(db.Address(), string(wire.RESP("CONFIG", "SET", "timeout", "1")))(t)

@@ -8,7 +8,10 @@ import (
 )
 
 func TestOneServerCannotUseTheBudgetForClients(t *testing.T) {
-	const period, cost = 10 * time.Minute, 40 * time.Millisecond
+	const (
+		period = 10 * time.Minute
+		cost   = 40 * time.Millisecond
+	)
 	var node, server timeBudget
 	var spent time.Duration
 

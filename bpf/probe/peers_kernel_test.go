@@ -272,7 +272,10 @@ func TestPeersOfMariaDB(t *testing.T) {
 	})
 
 	t.Run("many short connections", func(t *testing.T) {
-		const workers, rounds = 4, 250
+		const (
+			workers = 4
+			rounds  = 250
+		)
 		timer := openSyscallTimer(t)
 		heard := listen(t, timer)
 		require.NoError(t, timer.Set([]Watched{{

@@ -55,25 +55,32 @@ func (s *perfSource) read() ([]byte, error) {
 		s.round()
 	}
 	raw := s.ready[0].raw
-	s.ready[0], s.ready = timedEvent{}, s.ready[1:]
+	s.ready[0] = timedEvent{}
+	s.ready = s.ready[1:]
 	return raw, nil
 }
 
 func (s *perfSource) round() {
-	complete, wait := uint64(0), eventWait
+	complete := uint64(0)
+	wait := eventWait
 	if n := len(s.waiting); n > 0 {
-		complete, wait = s.waiting[n-1].at, 0
+		complete = s.waiting[n-1].at
+		wait = 0
 	}
+
 	err := s.take(wait)
 	s.sortWaiting()
 	n := slices.IndexFunc(s.waiting, func(e timedEvent) bool { return e.at > complete })
 	if failed := err != nil && !errors.Is(err, os.ErrDeadlineExceeded); failed || len(s.waiting) == 0 {
-		n, s.err = -1, err
+		n = -1
+		s.err = err
 	}
 	if n < 0 {
 		n = len(s.waiting)
 	}
-	s.ready, s.waiting = s.waiting[:n], s.waiting[n:]
+
+	s.ready = s.waiting[:n]
+	s.waiting = s.waiting[n:]
 }
 
 func (s *perfSource) sortWaiting() {

@@ -29,7 +29,8 @@ func (b *scriptedBuffers) ReadInto(r *perf.Record) (err error) {
 		return os.ErrDeadlineExceeded
 	}
 	e := b.events[0]
-	b.events, r.CPU = b.events[1:], e.cpu
+	b.events = b.events[1:]
+	r.CPU = e.cpu
 	if e.err != nil {
 		return e.err
 	}

@@ -31,17 +31,20 @@ func TestOnePortInTwoPods(t *testing.T) {
 		playPod(t, text)
 		return
 	}
+
 	for _, mode := range testModes(t) {
 		timer := openTimer(t, mode)
 		for _, byProcess := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, by process %v", mode, byProcess), func(t *testing.T) {
-				a, b := startPod(t, "a", "SELECT 1"), startPod(t, "b", "DELETE FROM t")
+				a := startPod(t, "a", "SELECT 1")
+				b := startPod(t, "b", "DELETE FROM t")
 				watched := []Watched{a.Watched, b.Watched}
 				for i := range watched {
 					if byProcess {
 						watched[i].CgroupID = 0
 					}
 				}
+
 				require.NoError(t, timer.Set(watched))
 				a.play(t, 7)
 				b.play(t, 11)
@@ -68,7 +71,8 @@ func startPod(t *testing.T, id, text string) *pod {
 	require.NoError(t, err)
 	defer dir.Close()
 	cmd := exec.Command("/proc/self/exe", "-test.run=^TestOnePortInTwoPods$")
-	cmd.Env, cmd.Stderr = append(os.Environ(), podEnv+"="+text), os.Stderr
+	cmd.Env = append(os.Environ(), podEnv+"="+text)
+	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWNET, UseCgroupFD: true, CgroupFD: int(dir.Fd()), Pdeathsig: syscall.SIGKILL,
 	}

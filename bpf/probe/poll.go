@@ -34,7 +34,8 @@ func (re *registry) eachTraffic(f func(*watchedServer, *queryCoreServerTraffic))
 		n = max(n, int(server.slot%maxServers)+1)
 	}
 	if n > len(b.rows) {
-		b.keys, b.rows = make([]uint32, n), make([]queryCoreServerTraffic, n)
+		b.keys = make([]uint32, n)
+		b.rows = make([]queryCoreServerTraffic, n)
 	}
 	if n > 0 && !b.byKey {
 		_, err := re.coll.Maps["traffic"].BatchLookup(new(ebpf.MapBatchCursor), b.keys[:n], b.rows[:n], nil)
@@ -65,7 +66,8 @@ func (co *counters) Poll() (map[string]bool, error) {
 	moved := map[string]bool{}
 	return moved, co.eachTraffic(func(server *watchedServer, row *queryCoreServerTraffic) {
 		if *row != server.polled {
-			server.polled, server.moving = *row, movedPolls
+			server.polled = *row
+			server.moving = movedPolls
 		}
 		if server.moving > 0 {
 			server.moving--
@@ -108,10 +110,12 @@ func (co *counters) totals(id string, quick bool) (Totals, error) {
 	if !ok {
 		return Totals{}, fmt.Errorf("read statements: server %q is not watched", id)
 	}
+
 	row, err := co.trafficOf(server)
 	if err != nil {
 		return Totals{}, err
 	}
+
 	sum := &row.Totals
 	cpu := max(0, int64(sum.Duration-sum.Spent.offCPU()))
 	t := Totals{Traffic: co.traffic(&row), Lost: map[string]uint64{}, Time: co.split(sum.Duration, 0, uint64(cpu), &sum.Spent)}
@@ -126,6 +130,7 @@ func (co *counters) totals(id string, quick bool) (Totals, error) {
 			return t, err
 		}
 	}
+
 	t.Operations, err = server.readOperations(&row, &co.histogram, server.operations, false)
 	return t, err
 }

@@ -37,6 +37,7 @@ func (ps *preparedTable) Prepared(id string, digests map[uint32]bool) ([]Executi
 	if !ok {
 		return nil, fmt.Errorf("list prepared statements: server %q is not watched", id)
 	}
+
 	texts := map[uint64]bool{}
 	err := kernel.Each(ps.coll.Maps["texts"], func(k queryCoreTextKey, v *queryCoreTextValue) {
 		if k.Slot == server.slot && digests[v.Digest] {
@@ -46,6 +47,7 @@ func (ps *preparedTable) Prepared(id string, digests map[uint32]bool) ([]Executi
 	if err != nil || len(texts) == 0 {
 		return nil, err
 	}
+
 	clients := map[uint64]netip.AddrPort{}
 	err = kernel.Each(ps.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
 		if c.Slot == server.slot && hasRequests(c) {
@@ -55,6 +57,7 @@ func (ps *preparedTable) Prepared(id string, digests map[uint32]bool) ([]Executi
 	if err != nil {
 		return nil, err
 	}
+
 	var all []Execution
 	err = eachPrepared(ps.coll, func(k queryCorePreparedKey, v *queryCorePreparedValue) {
 		if c := clients[k.Connection]; texts[v.Text] && c.IsValid() {
@@ -108,7 +111,8 @@ func (ps *preparedTable) purge(untracked map[uint64]bool) error {
 		// A descriptor may have been reused since the scan.
 		return untracked[name] && (!ps.syscalls || ps.coll.Maps["connections"].Lookup(&name, &c) != nil)
 	}
-	spilled, grace := ps.coll.Maps["spilled"], time.Since(ps.tookOver) < takeOverGrace
+	spilled := ps.coll.Maps["spilled"]
+	grace := time.Since(ps.tookOver) < takeOverGrace
 	errs := []error{kernel.DeleteFunc(spilled, func(k queryCorePreparedKey, v *queryCorePreparedValue) bool {
 		return ps.ids[v.Slot] != "" && gone(k.Connection)
 	})}
@@ -123,6 +127,7 @@ func (ps *preparedTable) purge(untracked map[uint64]bool) error {
 		}
 		return true
 	})
-	ps.purged, ps.skipped = use.total, 0
+	ps.purged = use.total
+	ps.skipped = 0
 	return errors.Join(append(errs, err, ps.recounted(tablePrepared, use))...)
 }

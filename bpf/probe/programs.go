@@ -49,7 +49,8 @@ func (pr *programs) unload() error {
 	if pr.coll != nil {
 		pr.coll.Close()
 	}
-	pr.coll, pr.links = nil, nil
+	pr.coll = nil
+	pr.links = nil
 	return errors.Join(errs...)
 }
 
@@ -143,14 +144,17 @@ func recvArgs() (uint8, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the kernel's BTF: %w", err)
 	}
+
 	var fn *btf.Func
 	if err := types.TypeByName("tcp_recvmsg", &fn); err != nil {
 		return 0, fmt.Errorf("find tcp_recvmsg in the kernel's BTF: %w", err)
 	}
+
 	proto, ok := fn.Type.(*btf.FuncProto)
 	if !ok {
 		return 0, errors.New("tcp_recvmsg has no prototype in the kernel's BTF")
 	}
+
 	n := len(proto.Params)
 	if n < 4 || n > 6 {
 		return 0, fmt.Errorf("tcp_recvmsg has %d arguments, 4 to 6 are known", n)
@@ -191,7 +195,8 @@ func (pr *programs) loadWithSharedMaps(spec *ebpf.CollectionSpec) (*ebpf.Collect
 	shared := map[string]*ebpf.Map{}
 	for name, wanted := range spec.Maps {
 		if m, ok := pr.coll.Maps[name]; ok {
-			shared[name], wanted.Flags = m, m.Flags()
+			shared[name] = m
+			wanted.Flags = m.Flags()
 		}
 	}
 	return ebpf.NewCollectionWithOptions(spec, ebpf.CollectionOptions{Cache: kernel.Types(), MapReplacements: shared})

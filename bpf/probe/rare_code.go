@@ -116,9 +116,11 @@ func splitBlocks(function asm.Instructions) *basicBlock {
 		}
 	}
 
-	start, current := 0, blocks[0]
+	start := 0
+	current := blocks[0]
 	for it := function.Iterate(); it.Next(); {
-		in, after := *it.Ins, int(it.Offset+it.Ins.Width())
+		in := *it.Ins
+		after := int(it.Offset + it.Ins.Width())
 		if !isGoto(in) {
 			current.code = append(current.code, in)
 		}
@@ -130,7 +132,8 @@ func splitBlocks(function asm.Instructions) *basicBlock {
 
 		switch {
 		case isBranch(in):
-			current.target, current.next = blocks[after+int(in.Offset)], following
+			current.target = blocks[after+int(in.Offset)]
+			current.next = following
 		case isGoto(in):
 			current.next = blocks[after+int(in.Offset)]
 		case !isExit(in):
@@ -138,7 +141,8 @@ func splitBlocks(function asm.Instructions) *basicBlock {
 		}
 
 		current.rare = hasRareMark(function[start : it.Index+1])
-		start, current = it.Index+1, following
+		start = it.Index + 1
+		current = following
 	}
 
 	// The first instruction has the function's name and type.

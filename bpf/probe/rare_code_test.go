@@ -17,7 +17,8 @@ func branchBy(op asm.JumpOp, offset int16) asm.Instruction {
 func rareMark() asm.Instructions { return asm.Instructions{branchBy(asm.Ja, 0), branchBy(asm.Ja, 0)} }
 
 func TestRareCodeMovesToTheEnd(t *testing.T) {
-	rare, usual := asm.LoadImm(asm.R0, 1, asm.DWord), asm.Add.Imm(asm.R0, 2)
+	rare := asm.LoadImm(asm.R0, 1, asm.DWord)
+	usual := asm.Add.Imm(asm.R0, 2)
 
 	for name, c := range map[string]struct {
 		branch asm.JumpOp
@@ -54,7 +55,8 @@ func TestMovingRareCodeChangesNoPath(t *testing.T) {
 		require.NoError(t, moveRareCode(after))
 
 		for name, program := range before.Programs {
-			compiled, arranged := splitFunctions(program.Instructions), splitFunctions(after.Programs[name].Instructions)
+			compiled := splitFunctions(program.Instructions)
+			arranged := splitFunctions(after.Programs[name].Instructions)
 			require.Len(t, arranged, len(compiled))
 
 			for i, function := range compiled {
@@ -106,7 +108,8 @@ func (code codeByOffset) skipGotos(at int) int {
 
 // takes reports whether a branch is taken for two numbers.
 func takes(op asm.JumpOp, a, b int64) bool {
-	ua, ub := uint64(a), uint64(b)
+	ua := uint64(a)
+	ub := uint64(b)
 
 	return map[asm.JumpOp]bool{
 		asm.JEq: a == b, asm.JNE: a != b, asm.JSet: a&b != 0,
@@ -128,7 +131,8 @@ func (code codeByOffset) successor(at int, a, b int64) int {
 // withoutDirection removes from a branch what the order of the blocks may change.
 func withoutDirection(in asm.Instruction) asm.Instruction {
 	if isBranch(in) {
-		in.OpCode, in.Offset = in.OpCode.SetJumpOp(asm.JEq), 0
+		in.OpCode = in.OpCode.SetJumpOp(asm.JEq)
+		in.Offset = 0
 	}
 
 	return in
@@ -138,7 +142,9 @@ func withoutDirection(in asm.Instruction) asm.Instruction {
 func requireSamePaths(t *testing.T, compiled, arranged asm.Instructions) {
 	t.Helper()
 
-	name, before, after := compiled[0].Symbol(), byOffset(compiled), byOffset(arranged)
+	name := compiled[0].Symbol()
+	before := byOffset(compiled)
+	after := byOffset(arranged)
 	require.Equal(t, name, arranged[0].Symbol())
 
 	seen := map[[2]int]bool{}

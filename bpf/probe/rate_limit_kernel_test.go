@@ -15,11 +15,15 @@ import (
 )
 
 // slowBurst is the number of events in LIMIT_BURST_NS at one for each slowInterval.
-const slowInterval, slowBurst = 2 * time.Second, 5
+const (
+	slowInterval = 2 * time.Second
+	slowBurst    = 5
+)
 
 // limit gives a server low rates. The result returns how many events of one kind it may have sent since.
 func (l *hostileLab) limit(t *testing.T, id string) (allowed func() int) {
-	server, began := l.timer.servers[id], time.Now()
+	server := l.timer.servers[id]
+	began := time.Now()
 	rules := server.rules()
 	for limit := range rules.Intervals {
 		rules.Intervals[limit] = uint32(slowInterval)
@@ -29,23 +33,31 @@ func (l *hostileLab) limit(t *testing.T, id string) (allowed func() int) {
 }
 
 func TestRecordsBeyondTheirRateAreLosses(t *testing.T) {
-	const flood, failing = 100, "DELETE FROM t"
+	const (
+		flood   = 100
+		failing = "DELETE FROM t"
+	)
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		w := l.watched(ProtocolPostgres)
-		w.Slow, w.Audit = time.Hour, AuditRead|AuditDDL
+		w.Slow = time.Hour
+		w.Audit = AuditRead | AuditDDL
 		require.NoError(t, timer.Set([]Watched{w}))
 		c := l.open(t)
 		defer c.Close()
 		for _, text := range []string{"SELECT 1", failing, "DROP TABLE t"} {
 			l.ask(t, c, text)
 		}
+
 		heard.hearsAll(t)
-		earlier, allowed := len(heard.of(w.ID)), l.limit(t, w.ID)
+		earlier := len(heard.of(w.ID))
+		allowed := l.limit(t, w.ID)
 		for range flood {
 			l.ask(t, c, "SELECT 1")
 			require.NoError(t, c.Ask(pgAsk(failing), slices.Concat(wire.PG('E', "SERROR\x00C42P01\x00\x00"), wire.PG('Z', "I"))))
 		}
+
 		l.ask(t, c, "DROP TABLE t")
 		requireCounts(t, timer, w.ID, counts{"select": 1 + flood, "delete": 1, "delete!": flood, "ddl": 2})
 		heard.hearsAll(t)
@@ -53,11 +65,13 @@ func TestRecordsBeyondTheirRateAreLosses(t *testing.T) {
 		for _, r := range heard.of(w.ID)[earlier:] {
 			records[r.Operation]++
 		}
+
 		require.Equal(t, 1, records["ddl"])
 		for _, operation := range []string{"select", "delete"} {
 			require.GreaterOrEqual(t, records[operation], slowBurst)
 			require.LessOrEqual(t, records[operation], allowed())
 		}
+
 		lost, err := timer.LostOf(w.ID)
 		require.NoError(t, err)
 		require.EqualValues(t, flood-records["select"], lost["audit"])
@@ -83,14 +97,17 @@ func eachRingLab(t *testing.T, test func(*testing.T, *hostileLab)) {
 func TestLoginsBeyondTheirRateLeaveNoWrongUser(t *testing.T) {
 	const flood = 100
 	eachRingLab(t, func(t *testing.T, l *hostileLab) {
-		heard, id := listen(t, l.timer), l.audit(t, ProtocolRedis, AuditSession)
-		c, allowed := l.open(t), l.limit(t, id)
+		heard := listen(t, l.timer)
+		id := l.audit(t, ProtocolRedis, AuditSession)
+		c := l.open(t)
+		allowed := l.limit(t, id)
 		defer c.Close()
 		var user string
 		for i := range flood {
 			user = fmt.Sprint("user", i)
 			require.NoError(t, c.Ask([]byte(framedRedis("AUTH "+user+" secret")), []byte("+OK\r\n")))
 		}
+
 		requireCounts(t, l.timer, id, counts{"auth": flood})
 		heard.hearsAll(t)
 		require.Equal(t, 1, heard.logins(id, "user0"))

@@ -71,7 +71,10 @@ const (
 
 // ClassicBounds returns the upper bounds of Operation.Classic.
 func ClassicBounds() []time.Duration {
-	const us, ms = time.Microsecond, time.Millisecond
+	const (
+		us = time.Microsecond
+		ms = time.Millisecond
+	)
 	return []time.Duration{
 		50 * us, 100 * us, 250 * us, 500 * us,
 		1 * ms, 2500 * us, 5 * ms, 10 * ms, 25 * ms, 50 * ms, 100 * ms, 250 * ms, 500 * ms,
@@ -125,16 +128,21 @@ func (s *watchedServer) readOperations(
 			ops = append(ops, op.Operation)
 			continue
 		}
+
 		name := operationName(uint8(index / 2))
 		if err := s.histograms.Lookup(uint32(index), unsafe.Pointer(v)); err != nil {
 			return nil, fmt.Errorf("read %s statements of server %q: %w", name, s.ID, err)
 		}
-		op, sum := known[index], checksum(v)
+
+		op := known[index]
+		sum := checksum(v)
 		if op == nil || op.checksum != sum {
 			op = &decodedOperation{Operation: operation(v), checksum: sum}
-			op.Name, op.Error = name, index%2 == 1
+			op.Name = name
+			op.Error = index%2 == 1
 			known[index] = op
 		}
+
 		op.unchanged++
 		if op.Count > 0 { // otherwise its first statement is about to be counted
 			ops = append(ops, op.Operation)
@@ -159,6 +167,7 @@ func operation(v *queryCoreOperationValue) Operation {
 		op.ResponseBytes += stripe.Out
 		op.Rows += stripe.Rows
 	}
+
 	for place, at := range places() {
 		n := v.Buckets[place]
 		if n == 0 {
@@ -168,6 +177,7 @@ func operation(v *queryCoreOperationValue) Operation {
 		op.Classic[at.classic] += n
 		op.Native[at.native+NativeLowest] += n
 	}
+
 	op.Statements = op.Count + v.More
 	return op
 }
@@ -178,7 +188,8 @@ type place struct{ native, classic int }
 // places decodes the indexes of the kernel's histograms, each of which is the sum of a native and a classic index.
 var places = sync.OnceValue(func() []place {
 	all := make([]place, len(queryCoreOperationValue{}.Buckets))
-	classic, bounds := 0, ClassicBounds()
+	classic := 0
+	bounds := ClassicBounds()
 	for native := range len(all) - len(bounds) {
 		all[native+classic] = place{native, classic}
 		for classic < len(bounds) && nativePlace(bounds[classic]) == native {

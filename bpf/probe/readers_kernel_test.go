@@ -41,7 +41,8 @@ func newReaders(t testing.TB) *readers {
 	coll := loadProbe(t)
 	slot := uint32(1)
 	rules := queryCoreServerRules{Slot: slot, Budget: textBudget, Secret: hashSecret}
-	rules.Shares[tablePrepared].Reserve, rules.Shares[tableLongTexts].Reserve = 1, 1
+	rules.Shares[tablePrepared].Reserve = 1
+	rules.Shares[tableLongTexts].Reserve = 1
 	require.NoError(t, coll.Maps["rules"].Put(slot, &rules))
 	memory := afterUnreadablePage(t, make([]byte, readersMemory))
 	return &readers{t: t, coll: coll, memory: memory, behind: "\x10ok\x00\x00\x00\x00\x00 insert"}
@@ -111,7 +112,8 @@ func (r *readers) play(p Protocol, packed []byte) queryCoreConnection {
 	r.t.Helper()
 	r.begin(p)
 	for len(packed) > 3 {
-		from, size := packed[0], int(packed[1])|int(packed[2])<<8
+		from := packed[0]
+		size := int(packed[1]) | int(packed[2])<<8
 		packed = packed[3:]
 		piece := packed[:min(size, len(packed))]
 		packed = packed[len(piece):]
@@ -139,6 +141,7 @@ func (r *readers) reset(events *ringbuf.Reader) {
 		}
 		require.NoError(r.t, err, name)
 	}
+
 	require.NoError(r.t, r.coll.Maps["traffic"].Put(uint32(1), &queryCoreServerTraffic{}))
 	events.SetDeadline(time.Now()) // most events do not wake the reader
 	var record ringbuf.Record
@@ -160,7 +163,9 @@ func newBoundsCheck(t testing.TB) func(t *testing.T, p Protocol, conversation []
 		var heard [2]queryCoreConnection
 		stale := strings.Repeat("\xffinsert ", 8)
 		for i, r := range []readers{{behind: strings.Repeat("\x00", len(stale))}, {before: stale, behind: stale}} {
-			r.t, r.coll, r.memory = t, loaded.coll, loaded.memory
+			r.t = t
+			r.coll = loaded.coll
+			r.memory = loaded.memory
 			r.reset(events)
 			c := r.play(p, conversation)
 			heard[i] = queryCoreConnection{
@@ -168,8 +173,10 @@ func newBoundsCheck(t testing.TB) func(t *testing.T, p Protocol, conversation []
 				Phase: c.Phase, Flags: c.Flags, Statements: c.Statements,
 			}
 			// Go sees only the first member of the union. Each member starts with its flags and a byte count.
-			heard[i].Pg.Flags, heard[i].Pg.Remaining = c.Pg.Flags, c.Pg.Remaining
+			heard[i].Pg.Flags = c.Pg.Flags
+			heard[i].Pg.Remaining = c.Pg.Remaining
 		}
+
 		require.Less(t, int(heard[0].Operation), len(operationNames()))
 		require.Equal(t, heard[0], heard[1], "after %.300q", conversation)
 	}
@@ -223,10 +230,12 @@ func TestTheRowsOfABatch(t *testing.T) {
 		if _, number, ok := strings.Cut(tag, " "); ok {
 			each, _ = strconv.ParseUint(number[strings.LastIndex(number, " ")+1:], 10, 64)
 		}
+
 		for cut := range len(answer) + 1 {
 			r.begin(ProtocolPostgres)
 			r.ask(bytes.Repeat(append(bind, execute...), 100), append(bytes.Repeat(append(bind, execute...), 150), wire.PG('S', "")...))
-			middle, last := 100*len(answer)+cut, len(all)-len(ready)-cut
+			middle := 100*len(answer) + cut
+			last := len(all) - len(ready) - cut
 			r.answer(all[:middle], all[middle:last], all[last:])
 			require.Equal(t, 250*each, r.state().Rows, "%s, cut behind %d bytes", tag, cut)
 		}

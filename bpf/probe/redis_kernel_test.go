@@ -71,7 +71,10 @@ func TestLongRepliesOfRedis(t *testing.T) {
 // requireLongReplies asks a Redis for more than sockets hold, and lets it wait before it reads.
 func requireLongReplies(t *testing.T, timer *Statements, w Watched, address string) {
 	t.Helper()
-	const size, pause = 8 << 20, 300 * time.Millisecond
+	const (
+		size  = 8 << 20
+		pause = 300 * time.Millisecond
+	)
 	bulk := func(n int) int { return len(fmt.Sprintf("$%d\r\n", n)) + n + 2 }
 	const fill = `redis.call('DEL', 'list'); redis.call('SET', 'big', string.rep('x', ARGV[1]))
 		for i = 1, ARGV[1] / 1024 do redis.call('RPUSH', 'list', string.rep('x', 1024)) end; return 1`
@@ -104,7 +107,9 @@ func requireLongReplies(t *testing.T, timer *Statements, w Watched, address stri
 		{[]string{"MGET", "none", "big"}, len("*2\r\n$-1\r\n") + bulk(size)},
 		{[]string{"LRANGE", "list", "0", "-1"}, len("*8192\r\n") + size/1024*bulk(1024)},
 	} {
-		before, begun, name := reads(), time.Now(), tt.command[0]
+		before := reads()
+		begun := time.Now()
+		name := tt.command[0]
 		c := begin(tt.command...)
 		time.Sleep(pause)
 		require.Equal(t, before.Count, reads().Count, "%s is not over", name)
@@ -132,7 +137,8 @@ func requireLongReplies(t *testing.T, timer *Statements, w Watched, address stri
 		require.NoError(t, err)
 		return lost["aborted"]
 	}
-	before, lost := reads(), aborted()
+	before := reads()
+	lost := aborted()
 	gone := begin("GET", "big")
 	require.NoError(t, gone.conn.Close())
 	time.Sleep(pause) // in which the server reads a file by the number that the connection had

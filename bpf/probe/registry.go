@@ -71,9 +71,11 @@ func (s *watchedServer) value() queryCoreServer {
 
 // plan keeps or assigns each server's slot. fresh has the servers whose sockets must be scanned.
 func (re *registry) plan(w []Watched) (next map[string]*watchedServer, fresh map[string]bool) {
-	next, fresh = make(map[string]*watchedServer, len(w)), map[string]bool{}
+	next = make(map[string]*watchedServer, len(w))
+	fresh = map[string]bool{}
 	for _, server := range w {
-		server.PIDs, server.Ports = slices.Clone(server.PIDs), slices.Clone(server.Ports)
+		server.PIDs = slices.Clone(server.PIDs)
+		server.Ports = slices.Clone(server.Ports)
 		old, ok := re.servers[server.ID]
 		if ok && old.Protocol == server.Protocol {
 			next[server.ID] = &watchedServer{Watched: server, slot: old.slot, serverCounters: old.serverCounters, shares: old.shares}
@@ -83,8 +85,10 @@ func (re *registry) plan(w []Watched) (next map[string]*watchedServer, fresh map
 		next[server.ID] = &watchedServer{Watched: server, slot: re.nextSlot(next), serverCounters: newServerCounters()}
 		fresh[server.ID] = true
 	}
+
 	for _, server := range next {
-		server.abilities, server.ringShare = re.abilities(), ringShare(len(next))
+		server.abilities = re.abilities()
+		server.ringShare = ringShare(len(next))
 	}
 	return next, fresh
 }

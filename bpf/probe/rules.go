@@ -113,6 +113,7 @@ func (s *watchedServer) rules() queryCoreServerRules {
 	if s.ID == verifyID {
 		tick = 0 // Verify needs an exact duration, and late ticks can overstate queued time
 	}
+
 	return queryCoreServerRules{
 		Slow:   uint64(max(0, s.Slow)),
 		Secret: hashSecret,

@@ -54,6 +54,7 @@ func (sa *sampler) newThreadSampler(now time.Duration) *threadSampler {
 	if all, err := kernel.Contents[uint32, queryCoreThreadWaits](sa.coll.Maps["waits"]); err == nil {
 		t.waits = all
 	}
+
 	for thread, w := range t.waits {
 		if w.Depth > 0 && !t.slowDisk[w.Slot] && now-time.Duration(w.Since) >= slowDiskWait && t.state(thread) == 'D' {
 			t.slowDisk[w.Slot] = true
@@ -77,7 +78,8 @@ func (t *threadSampler) waitsBetween(r *threadRequest, old, now threadCounters) 
 	case w.Depth > 0:
 		return TimeSplit{Disk: 1}
 	case time.Duration(w.Assisted) >= old.at:
-		disk, awake := max(0, now.disk-old.disk), now.ran-old.ran+now.delay-old.delay
+		disk := max(0, now.disk-old.disk)
+		awake := now.ran - old.ran + now.delay - old.delay
 		return TimeSplit{Disk: disk, Unattributed: max(0, now.at-old.at-awake-disk)}
 	case state == 'S' && now.read == old.read && !t.sleepIsUnclear(r): // reads can be asynchronous
 		return TimeSplit{Asleep: 1}

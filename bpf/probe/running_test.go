@@ -66,7 +66,11 @@ func writeThread(t *testing.T, proc kernel.ProcFS, thread int, state, io string)
 }
 
 func TestAPileUpIsClassifiedWithinItsShare(t *testing.T) {
-	const waiters, share, blocker = 100, 20, 101
+	const (
+		waiters = 100
+		share   = 20
+		blocker = 101
+	)
 	proc := kernel.ProcFS{Root: t.TempDir()}
 	var requests []threadRequest
 	for thread := 1; thread <= waiters; thread++ {

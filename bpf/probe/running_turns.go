@@ -9,8 +9,9 @@ import (
 const (
 	// nodeThreads is how many threads one sample reads from /proc. Each server has an equal share, from minThreads to
 	// maxThreads. It cannot borrow from others, so that a pile-up changes neither their results nor the agent's cost.
-	nodeThreads            = 2000
-	minThreads, maxThreads = 16, 200
+	nodeThreads = 2000
+	minThreads  = 16
+	maxThreads  = 200
 )
 
 func threadShare(servers int) int { return min(max(nodeThreads/servers, minThreads), maxThreads) }
@@ -56,6 +57,7 @@ func (t *threadSampler) classify(requests []threadRequest, running []RunningStat
 	if len(requests) > share {
 		requests = t.inTurn(requests)
 	}
+
 	var unread []threadRequest
 	var all []TimeSplit
 	alike := map[uint64][]TimeSplit{}
@@ -68,11 +70,15 @@ func (t *threadSampler) classify(requests []threadRequest, running []RunningStat
 			unread = append(unread, *r)
 			continue
 		}
-		t.current[r.thread], running[r.index].Waits = reading, reading.waits
+
+		t.current[r.thread] = reading
+		running[r.index].Waits = reading.waits
 		if len(requests) > share {
-			all, alike[r.hash] = append(all, reading.waits), append(alike[r.hash], reading.waits)
+			all = append(all, reading.waits)
+			alike[r.hash] = append(alike[r.hash], reading.waits)
 		}
 	}
+
 	for i, r := range unread {
 		models := alike[r.hash]
 		if len(models) == 0 {
@@ -102,13 +108,16 @@ func (t *threadSampler) inTurn(requests []threadRequest) []threadRequest {
 		last, _ := t.lastReading(&requests[i])
 		turns[i] = turn{i, last.at}
 	}
+
 	slices.SortFunc(turns, func(a, b turn) int { return cmp.Compare(a.last, b.last) })
 	var first []threadRequest
-	rest, seen := make([]threadRequest, 0, len(requests)), map[uint64]bool{}
+	rest := make([]threadRequest, 0, len(requests))
+	seen := map[uint64]bool{}
 	for _, x := range turns {
 		// With more texts than this, the repeated ones would never have their turn.
 		if r := requests[x.request]; len(first) < minThreads/2 && !seen[r.hash] {
-			first, seen[r.hash] = append(first, r), true
+			first = append(first, r)
+			seen[r.hash] = true
 		} else {
 			rest = append(rest, r)
 		}

@@ -70,20 +70,26 @@ func (s *Statements) sampleChanges(minAge time.Duration, newServers int) (Sample
 	defer s.sampling.Unlock()
 	added, listErr := s.refreshSilent(newServers)
 	partial := s.awake.refresh(s.coll.Maps["woken"], s.tables[tableConnections].total) && !added
-	scan, filter := s.awake.scan(s.coll.Maps["connections"]), s.withoutClosed
+	scan := s.awake.scan(s.coll.Maps["connections"])
+	filter := s.withoutClosed
 	switch {
 	case !s.sweepDue:
 	case partial && time.Since(s.awake.swept) < fullSweepInterval && !s.hasGrown():
 		s.awake.wakeDue(s.isDue)
 		filter = s.sweeping
 	default:
-		partial, filter, s.awake.swept = false, s.sweepingAll, time.Now()
+		partial = false
+		filter = s.sweepingAll
+		s.awake.swept = time.Now()
 	}
+
 	if !partial {
 		s.awake.forget()
 		scan = s.eachConnection
 	}
-	s.sampled, s.sweepDue = true, false
+
+	s.sampled = true
+	s.sweepDue = false
 	all, err := s.sample(minAge, s.awake.updating(scan, filter, s.checkOf), s.awake.counts)
 	if err != nil {
 		s.awake = awakeSet{}
@@ -143,7 +149,8 @@ func (sa *sampler) sample(minAge time.Duration, scan connectionScan, skipped map
 	now := monotonic()
 	sa.peerReads = peersPerSample
 	sa.mu.RLock()
-	samples, bySlot := make([]serverSample, 0, len(sa.servers)), make(map[uint32]*serverSample, len(sa.servers))
+	samples := make([]serverSample, 0, len(sa.servers))
+	bySlot := make(map[uint32]*serverSample, len(sa.servers))
 	for _, server := range sa.servers {
 		idle := skipped[server.slot]
 		samples = append(samples, serverSample{
@@ -152,6 +159,7 @@ func (sa *sampler) sample(minAge time.Duration, scan connectionScan, skipped map
 		})
 		bySlot[server.slot] = &samples[len(samples)-1]
 	}
+
 	sa.mu.RUnlock()
 	threads := sync.OnceValue(func() *threadSampler { return sa.newThreadSampler(now) })
 	err := sa.withOverdue(scan, bySlot)(func(key uint64, c *queryCoreConnection) {
@@ -165,6 +173,7 @@ func (sa *sampler) sample(minAge time.Duration, scan connectionScan, skipped map
 		if !hasRequests(c) {
 			return
 		}
+
 		x.open.add(c, now, x.Polls)
 		running := isRunning(c, x.Polls)
 		if running && now-time.Duration(c.Started) >= minAge {
@@ -188,6 +197,7 @@ func (sa *sampler) sample(minAge time.Duration, scan connectionScan, skipped map
 		if len(x.running) > 0 {
 			all.Running[x.ID] = x.running
 		}
+
 		if len(x.activity) > 0 {
 			all.Activity[x.ID] = x.activity
 		}
@@ -211,6 +221,7 @@ func (o *Open) add(c *queryCoreConnection, now time.Duration, polls bool) {
 			o.OldestBlocked = max(o.OldestBlocked, now-time.Duration(c.Stalled))
 		}
 	}
+
 	if inTransaction(c) {
 		o.Transactions++
 		o.IdleTransactions += int(boolean(!inFlight(c, polls)))
@@ -243,6 +254,7 @@ func (sa *sampler) runningDigest(x *serverSample, hash uint64) (uint32, bool) {
 	if digest, ok := x.digests[hash]; ok {
 		return digest, true
 	}
+
 	var text queryCoreTextValue
 	if sa.coll.Maps["texts"].Lookup(&queryCoreTextKey{Hash: hash, Slot: x.slot}, &text) != nil {
 		return 0, false
@@ -250,6 +262,7 @@ func (sa *sampler) runningDigest(x *serverSample, hash uint64) (uint32, bool) {
 	if x.digests == nil {
 		x.digests = map[uint64]uint32{}
 	}
+
 	x.digests[hash] = text.Digest
 	return text.Digest, true
 }
@@ -264,6 +277,7 @@ func (o *Open) addTransport(c *queryCoreConnection) {
 		c.State == stateUnclear {
 		return
 	}
+
 	if client := addrPort(c.Family, c.Address, c.Port).Addr(); client.IsValid() && !client.IsLoopback() {
 		o.RemotePlain++
 	}

@@ -20,7 +20,8 @@ func TestASampleSkipsOnlyIdleConnections(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		l := hostileLabOf(t, timer)
 		id := l.watch(t, ProtocolPostgres)
-		idle, busy := l.open(t), l.open(t)
+		idle := l.open(t)
+		busy := l.open(t)
 		defer idle.Abandon()
 		defer busy.Abandon()
 		l.ask(t, idle, "SELECT 1")
@@ -56,7 +57,8 @@ func TestASampleOmitsClosedConnections(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		db := dbserver.Postgres(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t))
 		l := postgresLab{db: db, timer: timer}
-		id, server := l.watch(t), "@"+db.Address()+"/postgres?sslmode=disable"
+		id := l.watch(t)
+		server := "@" + db.Address() + "/postgres?sslmode=disable"
 		l.dial(t).Query("SELECT 1")
 		for range 3 {
 			c, err := pgconn.Connect(t.Context(), "postgres://postgres"+server)
@@ -65,6 +67,7 @@ func TestASampleOmitsClosedConnections(t *testing.T) {
 			_, err = pgconn.Connect(t.Context(), "postgres://unknown"+server)
 			require.Error(t, err)
 		}
+
 		require.EventuallyWithT(t, func(t *assert.CollectT) {
 			all, err := timer.Sample(time.Second)
 			require.NoError(t, err)
@@ -77,11 +80,13 @@ func TestIdleConnectionsAreCountedWithoutAScan(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		db := dbserver.Postgres(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t))
 		l := postgresLab{db: db, timer: timer}
-		id, lists := l.watch(t), timer.coll.Maps["woken"] != nil
+		id := l.watch(t)
+		lists := timer.coll.Maps["woken"] != nil
 		await := func(open int) {
 			require.EventuallyWithT(t, func(t *assert.CollectT) {
 				require.NoError(t, timer.Set(timer.watched()))
-				timer.tables[tableConnections].total, timer.awake.swept = 2*fewConnections, time.Now().Add(time.Hour)
+				timer.tables[tableConnections].total = 2 * fewConnections
+				timer.awake.swept = time.Now().Add(time.Hour)
 				all, err := timer.SampleActive(time.Second)
 				require.NoError(t, err)
 				require.Equal(t, open, all.Open[id].Connections)
@@ -99,6 +104,7 @@ func TestIdleConnectionsAreCountedWithoutAScan(t *testing.T) {
 			require.NoError(t, err)
 			pool = append(pool, c)
 		}
+
 		await(3)
 		require.NoError(t, pool[0].Conn().Close()) // without a last message
 		await(2)

@@ -28,7 +28,8 @@ func (l *hostileLab) play(t *testing.T, steps ...wire.Step) {
 func TestLongTextsAndCursorsOfMySQL(t *testing.T) {
 	eachFullTimer(t, func(t *testing.T, timer *Statements, heard *listener) {
 		l := hostileLabOf(t, timer)
-		id, want := l.watch(t, ProtocolMySQL), map[string]digestTally{}
+		id := l.watch(t, ProtocolMySQL)
+		want := map[string]digestTally{}
 		var steps []wire.Step
 		for _, table := range []string{"a", "b"} {
 			text := "SELECT " + strings.Repeat("`name`, ", 1900) + "id FROM " + table
@@ -44,7 +45,8 @@ func TestLongTextsAndCursorsOfMySQL(t *testing.T) {
 		fetch := wire.Client(wire.Packet(0, "\x1c\x07\x00\x00\x00\x2c\x01\x00\x00"))
 		steps = append(steps,
 			wire.Client(wire.Packet(0, "\x16"+query)), wire.Server(wire.Packet(1, "\x00\x07\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00")),
-			wire.Client(wire.Packet(0, "\x17\x07\x00\x00\x00\x01\x01\x00\x00\x00")), wire.Server(slices.Concat(wire.Packet(1, "\x01"), wire.Packet(2, mysqlEOF))),
+			wire.Client(wire.Packet(0, "\x17\x07\x00\x00\x00\x01\x01\x00\x00\x00")),
+			wire.Server(slices.Concat(wire.Packet(1, "\x01"), wire.Packet(2, mysqlEOF))),
 			fetch, wire.Server(rows),
 			fetch, wire.Server(rows[:1001], rows[1001:1013], rows[1013:2007], rows[2007:]), // cut in a length, a header and a row
 			fetch, wire.Server(wire.Packet(1, mysqlEOF)))
@@ -55,13 +57,20 @@ func TestLongTextsAndCursorsOfMySQL(t *testing.T) {
 }
 
 func TestTruncatedBatchOfMySQLCountsItsResults(t *testing.T) {
-	const statements, textMax = 600, 16 << 10
-	const oneRowAndMore, oneRow = "\x00\x01\x00\x0a\x00\x00\x00", "\x00\x01\x00\x02\x00\x00\x00"
+	const (
+		statements = 600
+		textMax    = 16 << 10
+	)
+	const (
+		oneRowAndMore = "\x00\x01\x00\x0a\x00\x00\x00"
+		oneRow        = "\x00\x01\x00\x02\x00\x00\x00"
+	)
 	text := strings.Repeat("UPDATE account SET note = 'a' WHERE id = 1;", statements)
 	var results [][]byte
 	for i := range statements - 1 {
 		results = append(results, wire.Packet(byte(i+1), oneRowAndMore))
 	}
+
 	results = append(results, wire.Packet(statements%256, oneRow))
 	eachFullTimer(t, func(t *testing.T, timer *Statements, heard *listener) {
 		l := hostileLabOf(t, timer)
@@ -84,14 +93,18 @@ func TestSequencesAndCursorsOfMongoDB(t *testing.T) {
 	}
 	eachFullTimer(t, func(t *testing.T, timer *Statements, heard *listener) {
 		l := hostileLabOf(t, timer)
-		id, want := l.watch(t, ProtocolMongo), map[string]digestTally{}
-		command, flags := wire.BSON(field("delete", "item")), make([]byte, 4)
+		id := l.watch(t, ProtocolMongo)
+		want := map[string]digestTally{}
+		command := wire.BSON(field("delete", "item"))
+		flags := make([]byte, 4)
 		for _, filter := range []string{"name", "stock"} {
 			text := strings.TrimRight(string(slices.Concat(command, sequence(filter, 1))), "\x00")
-			l.play(t, wire.Client(wire.MongoMessage(wire.MongoMsg, slices.Concat(flags, []byte{0}, command, sequence(filter, 1)))), wire.Server(wire.Msg(0, ok)))
+			l.play(t, wire.Client(wire.MongoMessage(wire.MongoMsg, slices.Concat(flags, []byte{0}, command, sequence(filter, 1)))),
+				wire.Server(wire.Msg(0, ok)))
 			want[text] = digestTally{calls: 1}
 			heard.requireTallies(t, id, want)
-			l.play(t, wire.Client(wire.MongoMessage(wire.MongoMsg, slices.Concat(flags, sequence(filter, 2), []byte{0}, command))), wire.Server(wire.Msg(0, ok)))
+			l.play(t, wire.Client(wire.MongoMessage(wire.MongoMsg, slices.Concat(flags, sequence(filter, 2), []byte{0}, command))),
+				wire.Server(wire.Msg(0, ok)))
 			want[text] = digestTally{calls: 2}
 		}
 
@@ -122,6 +135,7 @@ func TestAStatementWhoseClientHasLeftIsAbandoned(t *testing.T) {
 				if answers {
 					require.Error(t, c.Reply(r.reply))
 				}
+
 				require.NoError(t, c.Server.Close())
 				require.NoError(t, timer.Set([]Watched{w}))
 				record := heard.slowRecords(t, w.ID, 1)[0]
@@ -137,7 +151,8 @@ func TestAStatementWhoseClientHasLeftIsAbandoned(t *testing.T) {
 func TestTheFallbackLabelsWhatItCannotTell(t *testing.T) {
 	onOneCPU(t)
 	timer := openSyscallTimer(t)
-	l, heard := hostileLabOf(t, timer), listen(t, timer)
+	l := hostileLabOf(t, timer)
+	heard := listen(t, timer)
 	id := l.watch(t, ProtocolPostgres)
 	l.play(t, wire.Client(slices.Concat(pgExecuted("SELECT a"), pgExecuted("SELECT b"), wire.PG('S', ""))), wire.Server(pgAnswer("DONE")))
 	batch := fmt.Sprint(DigestBatch)
@@ -170,7 +185,8 @@ func TestOneServerCannotFillTheMaps(t *testing.T) {
 func (l *hostileLab) eventShare(t *testing.T) {
 	own := l.watchWithNeighbor(t)
 	l.allow(t, own.ID, 1<<31)
-	c, before := l.open(t), l.lost(t, nil)
+	c := l.open(t)
+	before := l.lost(t, nil)
 	for i := range 300 { // more than the ring holds, while it is not read
 		l.ask(t, c, fmt.Sprintf("DROP TABLE t%d%s", i, strings.Repeat(" ", 16000)))
 	}
@@ -179,10 +195,13 @@ func (l *hostileLab) eventShare(t *testing.T) {
 
 	// The neighbor takes over this process, and all that it has to say still fits.
 	neighbor := l.watched(ProtocolPostgres)
-	neighbor.ID, neighbor.Audit = "next", AuditAll
-	own.PIDs, own.Ports = nil, nil
+	neighbor.ID = "next"
+	neighbor.Audit = AuditAll
+	own.PIDs = nil
+	own.Ports = nil
 	require.NoError(t, l.timer.Set([]Watched{own, neighbor}))
-	c, before = l.open(t), l.lost(t, nil)
+	c = l.open(t)
+	before = l.lost(t, nil)
 	for range 100 {
 		l.ask(t, c, "DELETE FROM t")
 	}
@@ -193,14 +212,18 @@ func (l *hostileLab) eventShare(t *testing.T) {
 
 // However the receives cut a batch, each execution counts under its statement.
 func TestABatchThatIsCutInTheNameOfItsStatement(t *testing.T) {
-	const text, name = "UPDATE t SET a = $1", "stmtcache_0123456789"
+	const (
+		text = "UPDATE t SET a = $1"
+		name = "stmtcache_0123456789"
+	)
 	execution := []byte(pgBind(name) + pgExecute())
 	batch := slices.Concat(execution, execution, execution, wire.PG('S', ""))
 	eachFullTimer(t, func(t *testing.T, timer *Statements, heard *listener) {
 		l := hostileLabOf(t, timer)
 		id := l.watch(t, ProtocolPostgres)
 		steps := []wire.Step{
-			wire.Client([]byte(pgParse("", "SELECT 1") + pgParse(name, text) + pgSync())), wire.Server(slices.Concat(wire.PG('1', ""), wire.PG('Z', "I"))),
+			wire.Client([]byte(pgParse("", "SELECT 1") + pgParse(name, text) + pgSync())),
+			wire.Server(slices.Concat(wire.PG('1', ""), wire.PG('Z', "I"))),
 		}
 		for cut := len(execution); cut < 2*len(execution); cut++ {
 			steps = append(steps, wire.Client(batch[:cut], batch[cut:]), wire.Server(pgAnswer("DONE")))
@@ -211,10 +234,15 @@ func TestABatchThatIsCutInTheNameOfItsStatement(t *testing.T) {
 }
 
 func TestRedisCommandsSplitAcrossReads(t *testing.T) {
-	const get, set = "*2\r\n$3\r\nGET\r\n", "*3\r\n$3\r\nSET\r\n"
+	const (
+		get = "*2\r\n$3\r\nGET\r\n"
+		set = "*3\r\n$3\r\nSET\r\n"
+	)
 	const both = "batch: " + get + "; " + set
-	read, write := wire.RESP("GET", "a"), wire.RESP("SET", "k", strings.Repeat("v", 300))
-	none, ok := []byte("$-1\r\n"), []byte("+OK\r\n")
+	read := wire.RESP("GET", "a")
+	write := wire.RESP("SET", "k", strings.Repeat("v", 300))
+	none := []byte("$-1\r\n")
+	ok := []byte("+OK\r\n")
 	header := len(write) - 302
 	eachFullTimer(t, func(t *testing.T, timer *Statements, heard *listener) {
 		l := hostileLabOf(t, timer)
@@ -223,7 +251,10 @@ func TestRedisCommandsSplitAcrossReads(t *testing.T) {
 			want  map[string]digestTally
 		}{
 			"the rest of a value after a reply": {
-				[]wire.Step{wire.Client(slices.Concat(read, write[:100])), wire.Server(none), wire.Client(write[100:]), wire.Server(ok), wire.Client(read), wire.Server(none)},
+				[]wire.Step{
+					wire.Client(slices.Concat(read, write[:100])), wire.Server(none), wire.Client(write[100:]), wire.Server(ok),
+					wire.Client(read), wire.Server(none),
+				},
 				map[string]digestTally{both: {calls: 1}, get: {calls: 1, batched: 1}, set: {batched: 1}},
 			},
 			"a value after its header": {
@@ -231,7 +262,9 @@ func TestRedisCommandsSplitAcrossReads(t *testing.T) {
 				map[string]digestTally{both: {calls: 1}, get: {batched: 1}, set: {batched: 1}},
 			},
 			"half of a name": {
-				[]wire.Step{wire.Client(slices.Concat(read, read, read[:10]), slices.Concat(read[10:], read)), wire.Server(slices.Repeat(none, 4))},
+				[]wire.Step{
+					wire.Client(slices.Concat(read, read, read[:10]), slices.Concat(read[10:], read)), wire.Server(slices.Repeat(none, 4)),
+				},
 				map[string]digestTally{get: {calls: 3}, fmt.Sprint(DigestUnsampled): {batched: 1}},
 			},
 		} {

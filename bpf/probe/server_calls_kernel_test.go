@@ -66,10 +66,12 @@ func (l *hostileLab) answersForAnother(t *testing.T) {
 		_, err = io.ReadFull(c.Client, make([]byte, len(reply)))
 		require.NoError(t, err)
 	}
+
 	require.NoError(t, c.Client.Close())
 	for err := range received {
 		require.NoError(t, err)
 	}
+
 	require.NoError(t, c.Server.Close())
 	requireCounts(t, l.timer, id, counts{"select": 2, "delete": 1})
 }
@@ -80,6 +82,7 @@ func (l *hostileLab) waitsInSend(t *testing.T) {
 		require.NoDirExists(t, "/sys/bus/event_source/devices/kprobe", "%v", err)
 		return
 	}
+
 	const slow = 100 * time.Millisecond
 	id := l.watch(t, ProtocolPostgres)
 	c := l.open(t)
@@ -116,7 +119,8 @@ func (l *hostileLab) twoBuffers(t *testing.T) {
 	id := l.watch(t, ProtocolPostgres)
 	c := l.open(t)
 	fd := waiting(t, c)
-	first, second := pgAsk("SELECT 1"), pgAsk("SELECT 2 FROM t")
+	first := pgAsk("SELECT 1")
+	second := pgAsk("SELECT 2 FROM t")
 	memory := append(make([]byte, len(first)), pgAsk("DELETE FROM t")...)
 	_, err := c.Client.Write(append(first, second...))
 	require.NoError(t, err)
@@ -132,13 +136,16 @@ func (l *hostileLab) twoBuffers(t *testing.T) {
 // the server receives the rest.
 func largeBatch() wire.Scenario {
 	const half = 300
-	sync, ready := wire.PG('S', ""), wire.PG('Z', "I")
+	sync := wire.PG('S', "")
+	ready := wire.PG('Z', "I")
 	executions := bytes.Repeat(append(wire.PG('B', "\x00s\x00\x00\x00\x00\x00\x00\x00"), wire.PG('E', "\x00\x00\x00\x00\x00")...), half)
 	answers := bytes.Repeat(append(wire.PG('2', ""), wire.PG('C', "INSERT 0 1\x00")...), half)
 	return wire.Scenario{
 		Steps: []wire.Step{
-			wire.Client(append(wire.PG('P', "s\x00INSERT INTO t VALUES (1)\x00\x00\x00"), sync...)), wire.Server(append(wire.PG('1', ""), ready...)),
-			wire.Client(executions), wire.Server(answers), wire.Client(slices.Concat(executions, sync)), wire.Server(slices.Concat(answers, ready)),
+			wire.Client(append(wire.PG('P', "s\x00INSERT INTO t VALUES (1)\x00\x00\x00"), sync...)),
+			wire.Server(append(wire.PG('1', ""), ready...)),
+			wire.Client(executions), wire.Server(answers), wire.Client(slices.Concat(executions, sync)),
+			wire.Server(slices.Concat(answers, ready)),
 		},
 		Want: map[string]uint64{"prepare": 1, "insert": 1}, Detail: wire.Detail{Statements: 1 + 2*half},
 	}

@@ -38,6 +38,7 @@ func (e engineTest) run(t *testing.T, timer *Statements) {
 		// A tree has no /dev/shm.
 		o.Args = []string{"-c", "dynamic_shared_memory_type=mmap"}
 	}
+
 	s, err := e.start(t.Context(), o)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, s.Stop()) }()
@@ -46,6 +47,7 @@ func (e engineTest) run(t *testing.T, timer *Statements) {
 		_, err := s.Query(t.Context(), e.statement)
 		require.NoError(t, err)
 	}
+
 	requireOperations(t, timer, w.ID, counts{e.operation: 3})
 	if e.protocol == ProtocolRedis { // releases differ in how they send
 		requireLongReplies(t, timer, w, net.JoinHostPort(o.Address, strconv.Itoa(o.Port)))
@@ -90,7 +92,10 @@ func talkMongo(t *testing.T, timer *Statements, w Watched, o dbserver.Options) {
 		{{Name: "hello", Value: int32(1)}, {Name: "$db", Value: "admin"}},
 		{{Name: "insert", Value: "things"}, {Name: "documents", Value: []wire.D{{{Name: "a", Value: int32(1)}}}}, db},
 		{{Name: "find", Value: "things"}, db}, {{Name: "count", Value: "things"}, db},
-		{{Name: "delete", Value: "things"}, {Name: "deletes", Value: []wire.D{{{Name: "q", Value: wire.D{}}, {Name: "limit", Value: int32(0)}}}}, db},
+		{
+			{Name: "delete", Value: "things"},
+			{Name: "deletes", Value: []wire.D{{{Name: "q", Value: wire.D{}}, {Name: "limit", Value: int32(0)}}}}, db,
+		},
 		{{Name: "drop", Value: "things"}, db}, {{Name: "noSuchCommand", Value: int32(1)}, db},
 	} {
 		_, err := conn.Write(wire.Msg(0, d))

@@ -32,6 +32,7 @@ func TestStatementsOfReleases(t *testing.T) {
 			if release == "trixie" {
 				tests = append(tests, engineTest{"Valkey 8.1", root, ProtocolRedis, dbserver.StartValkey, "STRLEN k", "read"})
 			}
+
 			for _, tt := range tests {
 				t.Run(string(mode)+", "+tt.name, func(t *testing.T) { tt.run(t, timer) })
 			}
@@ -54,7 +55,8 @@ func TestStatementsOfAServerInGo(t *testing.T) {
 			w := watchServer(t, timer, o, ProtocolMySQL)
 			for range 3 {
 				cmd, err := dbserver.Command(t.Context(), client, "", "mariadb", "--no-defaults", "--skip-ssl", "-h", o.Address,
-					"-P", strconv.Itoa(o.Port), "-u", "root", "-BN", "-e", "CREATE TABLE IF NOT EXISTS t (a INT); INSERT INTO t VALUES (1)", "test")
+					"-P", strconv.Itoa(o.Port), "-u", "root", "-BN", "-e",
+					"CREATE TABLE IF NOT EXISTS t (a INT); INSERT INTO t VALUES (1)", "test")
 				require.NoError(t, err)
 				out, err := cmd.CombinedOutput()
 				require.NoError(t, err, "%s", out)

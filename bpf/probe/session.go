@@ -66,6 +66,7 @@ func (d *dispatcher) dispatchRequest(id string, raw []byte) {
 	if r.Moved {
 		r.Database = d.hellos.take(r.Connection, r.Client).names[1]
 	}
+
 	if h, ok := d.h.(SessionHandler); ok {
 		h.SessionRequest(&r)
 	} else if r.Moved && !r.Failed {

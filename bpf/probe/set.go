@@ -36,6 +36,7 @@ func (s *Statements) Set(w []Watched) error {
 	if err := checkWatched(w); err != nil {
 		return fmt.Errorf("set watched servers: %w", err)
 	}
+
 	next, fresh := s.plan(w)
 	unwanted := s.attachTLS(next)
 	s.mu.Lock()
@@ -47,6 +48,7 @@ func (s *Statements) Set(w []Watched) error {
 	for id, server := range next {
 		s.ids[server.slot] = id
 	}
+
 	s.mu.Unlock()
 	errs = append(errs, s.forgetSwitched(previous), s.updateHistograms(removed), s.apply(previous, fresh), s.watchListeners())
 	for _, probes := range unwanted {
@@ -109,8 +111,10 @@ func (t *claims) check(server *Watched) error {
 	if len(t.ids) == MaxInstances {
 		return fmt.Errorf("server %q: at most %d servers can be monitored", server.ID, MaxInstances)
 	}
+
 	if n := len(server.Ports); n > serverPorts || t.ports+n > maxPorts {
-		return fmt.Errorf("server %q listens on %d ports, and the limits are %d per server and %d per node: configure fewer ports", server.ID, n, serverPorts, maxPorts)
+		return fmt.Errorf("server %q listens on %d ports, and the limits are %d per server and %d per node: configure fewer ports",
+			server.ID, n, serverPorts, maxPorts)
 	}
 	if server.CgroupID != 0 {
 		if other, ok := t.cgroups[server.CgroupID]; ok {
@@ -118,6 +122,7 @@ func (t *claims) check(server *Watched) error {
 		}
 		return nil
 	}
+
 	for _, pid := range server.PIDs {
 		if other, ok := t.pids[pid]; ok {
 			return fmt.Errorf("servers %q and %q have the same process %d", other, server.ID, pid)
@@ -130,7 +135,8 @@ func (t *claims) check(server *Watched) error {
 // last, so that the programs never see a partly configured server.
 func (s *Statements) apply(previous map[string]*watchedServer, fresh map[string]bool) error {
 	var settings queryCoreQuerySettings
-	cgroups, ports := map[uint64]queryCoreServer{}, map[queryCorePortKey]uint8{}
+	cgroups := map[uint64]queryCoreServer{}
+	ports := map[queryCorePortKey]uint8{}
 	for _, server := range s.servers {
 		for _, port := range server.Ports {
 			ports[queryCorePortKey{Slot: server.slot, Port: port}] = 1
@@ -142,10 +148,12 @@ func (s *Statements) apply(previous map[string]*watchedServer, fresh map[string]
 		} else {
 			settings.Follow |= followPIDs
 		}
+
 		if server.reads() {
 			settings.Follow |= followReads
 		}
 	}
+
 	errs := []error{
 		s.resetSlots(previous),
 		s.refreshUse(),
@@ -172,6 +180,7 @@ func (s *Statements) resetSlots(previous map[string]*watchedServer) error {
 			return fmt.Errorf("clear rules of server %q: %w", old.ID, err)
 		}
 	}
+
 	for _, server := range without(s.servers, previous) {
 		if err := s.coll.Maps["traffic"].Put(server.slot%maxServers, &queryCoreServerTraffic{Slot: server.slot}); err != nil {
 			return fmt.Errorf("clear traffic of server %q: %w", server.ID, err)
@@ -189,6 +198,7 @@ func syncMap[K, V comparable](m *ebpf.Map, wanted map[K]V) error {
 	if err != nil {
 		return err
 	}
+
 	for k := range present {
 		if _, ok := wanted[k]; ok {
 			continue
@@ -197,6 +207,7 @@ func syncMap[K, V comparable](m *ebpf.Map, wanted map[K]V) error {
 			return fmt.Errorf("delete from %s: %w", m, err)
 		}
 	}
+
 	for k, v := range wanted {
 		if old, ok := present[k]; ok && old == v {
 			continue
@@ -221,8 +232,10 @@ func (s *Statements) trackProcesses(known map[uint32]queryCoreServer) error {
 		if server.CgroupID != 0 {
 			continue
 		}
+
 		for _, pid := range server.PIDs {
-			key, value := uint32(pid), server.value()
+			key := uint32(pid)
+			value := server.value()
 			if known[key] == value {
 				continue
 			}
@@ -230,6 +243,7 @@ func (s *Statements) trackProcesses(known map[uint32]queryCoreServer) error {
 				s.countLoss(server, "pids_full", server.Audit != 0)
 				continue
 			}
+
 			if err := m.Put(&key, &value); err != nil {
 				return fmt.Errorf("track process %d of server %q: %w", pid, server.ID, err)
 			}
@@ -255,6 +269,7 @@ func (s *Statements) markSockets(fresh map[string]bool, known map[uint32]queryCo
 	if !s.syscalls {
 		return nil
 	}
+
 	found := map[descriptor]uint32{}
 	tables := newSocketTables(s.proc)
 	for _, server := range s.servers {
@@ -263,11 +278,13 @@ func (s *Statements) markSockets(fresh map[string]bool, known map[uint32]queryCo
 			if !fresh[server.ID] && (server.CgroupID != 0 || tracked) {
 				continue
 			}
+
 			roles, err := tables.roles(pid, portSet(server.Ports), pathEnd(server.OtherSocket))
 			if err != nil {
 				*errs = append(*errs, err)
 				continue
 			}
+
 			for fd, role := range roles {
 				d := descriptor{pid, fd}
 				found[d] = role
@@ -294,6 +311,7 @@ func (s *Statements) markSocket(server *watchedServer, d descriptor, role uint32
 	if server.Protocol == ProtocolPostgres {
 		value.Flags |= connUnsynced // it may be in the middle of a message
 	}
+
 	var old queryCoreConnection
 	if m.Lookup(&key, &old) != nil && !s.admit(tableConnections, server.slot) {
 		s.countLoss(server, "connections_full", role == connServer && server.Audit != 0)
@@ -303,6 +321,7 @@ func (s *Statements) markSocket(server *watchedServer, d descriptor, role uint32
 		(old.Flags&connServer != 0 || !server.reads()) {
 		return nil
 	}
+
 	s.awake = awakeSet{} // the kernel does not list what the agent writes
 	if err := m.Put(&key, &value); err != nil {
 		return fmt.Errorf("mark descriptor %d of process %d of server %q: %w", d.fd, d.pid, server.ID, err)

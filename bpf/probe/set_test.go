@@ -23,7 +23,11 @@ func TestCheckWatched(t *testing.T) {
 		{"no protocol", []Watched{{ID: "b"}}, "protocol 0"},
 		{"an unknown protocol", []Watched{{ID: "b", Protocol: 5}}, "protocol 5"},
 		{"a shared cgroup", []Watched{a, {ID: "b", Protocol: ProtocolMySQL, CgroupID: 1}}, "same cgroup 1"},
-		{"a shared process", []Watched{{ID: "b", Protocol: ProtocolMySQL, PIDs: []int{7}}, {ID: "c", Protocol: ProtocolMySQL, PIDs: []int{7}}}, "same process 7"},
+		{
+			"a shared process", []Watched{
+				{ID: "b", Protocol: ProtocolMySQL, PIDs: []int{7}}, {ID: "c", Protocol: ProtocolMySQL, PIDs: []int{7}},
+			}, "same process 7",
+		},
 		{"a process named twice", []Watched{{ID: "b", Protocol: ProtocolMySQL, PIDs: []int{7, 7}}}, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -42,6 +46,7 @@ func TestEarlierServersHavePriority(t *testing.T) {
 	for i := range maxServers {
 		list = append(list, Watched{ID: strconv.Itoa(i), Protocol: ProtocolRedis, PIDs: []int{i, 10_000 + i/2}})
 	}
+
 	together, refused := Together(list)
 	require.NoError(t, checkWatched(together))
 	require.Equal(t, []int{maxServers / 2, maxServers / 2}, []int{len(together), len(refused)})
@@ -63,7 +68,8 @@ func TestPlan(t *testing.T) {
 	b := Watched{ID: "b", Protocol: ProtocolMySQL, CgroupID: 2, Ports: []uint16{3306}}
 
 	require.Equal(t, map[string]bool{"a": true, "b": true}, set(a, b))
-	slotA, slotB := s.servers["a"].slot, s.servers["b"].slot
+	slotA := s.servers["a"].slot
+	slotB := s.servers["b"].slot
 	require.NotEqual(t, slotA, slotB)
 
 	t.Run("a server that stays keeps its slot", func(t *testing.T) {
@@ -112,7 +118,8 @@ func TestOneServerCannotTakeOthersPorts(t *testing.T) {
 
 func TestALogoutThatFindsNoRoomIsALoss(t *testing.T) {
 	s := newStatements(ModeTracepoint, CapacityFor(0))
-	s.ids, s.servers = map[uint32]string{1: "a"}, map[string]*watchedServer{"a": {Watched: Watched{Audit: AuditSession}, serverCounters: newServerCounters()}}
+	s.ids = map[uint32]string{1: "a"}
+	s.servers = map[string]*watchedServer{"a": {Watched: Watched{Audit: AuditSession}, serverCounters: newServerCounters()}}
 	for key := range uint64(maxLogouts + 3) {
 		s.logout(key, &queryCoreConnection{Slot: 1})
 	}

@@ -135,7 +135,8 @@ func (s shapeState) at(t shapeToken) shapeState {
 // plain leaves any context that only saves events.
 func (s shapeState) plain() shapeState {
 	if s.context != inAmbiguous {
-		s.context, s.depth = inStatement, 0
+		s.context = inStatement
+		s.depth = 0
 	}
 	return s
 }
@@ -158,6 +159,7 @@ func (s shapeState) step(b byte) shapeStep {
 	if b != 0 && b <= lastMarker {
 		return giveUp()
 	}
+
 	switch s.token {
 	case inDoubleQuotes, inBackticks, inBackticksHigh:
 		return s.quotedStep(b)
@@ -186,6 +188,7 @@ func (s shapeState) stringStep(b byte) shapeStep {
 	case b == '\\' && s.token != inStringEscape:
 		return s.drop(inStringEscape)
 	}
+
 	step := s.drop(inString)
 	if b >= 0x80 {
 		step = s.drop(inStringHigh)
@@ -262,7 +265,8 @@ func (s shapeState) quotedStep(b byte) shapeStep {
 	case s.token == inDoubleQuotes:
 		return s.keep(inDoubleQuotes)
 	case b == '`':
-		s.context, s.depth = inAmbiguous, 0
+		s.context = inAmbiguous
+		s.depth = 0
 		return s.keep(atWord)
 	case b >= 0x80:
 		return s.keep(inBackticksHigh)
@@ -279,7 +283,9 @@ func (s shapeState) nameStep(b byte) shapeStep {
 	case s.token == beforeName && isBlank(b):
 		return step
 	case s.token == beforeName && (b == '"' && s.postgres || b == '`' && !s.postgres):
-		step.next.token, step.next.quote, step.keep = inQuotedName, b, true
+		step.next.token = inQuotedName
+		step.next.quote = b
+		step.keep = true
 		return step
 	case s.token == inQuotedName && b == s.quote:
 		return s.drop(afterName)
@@ -355,7 +361,8 @@ func (s shapeState) betweenRows(b byte) shapeStep {
 	case s.token == afterRow:
 		return s.at(atBorder).codeStep(b)
 	case b == '(':
-		s.context, s.depth = inLaterRow, 1
+		s.context = inLaterRow
+		s.depth = 1
 		return s.drop(atBorder)
 	}
 	return s.marked(b, markRowComma)
@@ -366,6 +373,7 @@ func (s shapeState) codeStep(b byte) shapeStep {
 	if s.context == inLaterRow && (b == '-' && s.token == atMinus || strings.IndexByte("\x00\"`#/*;[]", b) >= 0) {
 		return giveUp()
 	}
+
 	step, ok := s.phraseStep(b)
 	if !ok && s.context == inDeclare && (s.phrase != "" || !isBlank(b)) {
 		return giveUp()
@@ -376,6 +384,7 @@ func (s shapeState) codeStep(b byte) shapeStep {
 	if s.token == atSemicolon && !isBlank(b) && b != 0 {
 		step.flags |= shapeSeveral
 	}
+
 	step.keep = step.keep && s.context != inLaterRow
 	return step
 }
@@ -404,11 +413,13 @@ func (s shapeState) phraseStep(b byte) (shapeStep, bool) {
 	if s.phrase == "" && s.token != atBorder {
 		return shapeStep{}, false
 	}
+
 	phrase := s.phrase + string(b)
 	for _, wanted := range s.phrases() {
 		if !strings.HasPrefix(wanted, phrase) {
 			continue
 		}
+
 		step := s.keep(atWord)
 		switch {
 		case phrase != wanted:
@@ -425,7 +436,8 @@ func (s shapeState) phraseStep(b byte) (shapeStep, bool) {
 			step.next.context = inFetch
 		case phrase == "declare ":
 			step = s.keep(beforeName)
-			step.next.context, step.next.cursor = inDeclare, true
+			step.next.context = inDeclare
+			step.next.cursor = true
 		case s.context == inDeclare:
 			step = s.plain().keep(atBorder)
 		default:
@@ -446,6 +458,7 @@ func (s shapeState) tokenStep(b byte) shapeStep {
 	if s.context == inStart && !leading || s.context != inStart && opensComment {
 		s = s.plain()
 	}
+
 	switch {
 	case b == 0 && s.postgres: // the types of parameters follow
 		return shapeStep{next: shapeState{token: atEnd}, keep: true}
@@ -518,7 +531,8 @@ func (s shapeState) punctuationStep(b byte, glued bool) shapeStep {
 func (s shapeState) parenthesisStep(b byte) shapeStep {
 	switch {
 	case s.token == atValues && b == '(':
-		s.context, s.depth = inFirstRow, 1
+		s.context = inFirstRow
+		s.depth = 1
 	case s.depth == 0:
 	case b == ')' && s.depth == 1:
 		return s.plain().keep(afterRow)
@@ -542,6 +556,7 @@ func shapeInput(b byte) byte {
 	if b >= 'A' && b <= 'Z' {
 		b += 'a' - 'A'
 	}
+
 	switch {
 	case strings.IndexByte(shapeInputs, b) >= 0:
 		return b
@@ -626,26 +641,32 @@ func buildShapes(states []shapeState, stepOf func(shapeState, byte) shapeStep) (
 	table := new(queryCoreShapeTable)
 	for b := range table.Classes {
 		table.Classes[b] = uint8(strings.IndexByte(shapeInputs, shapeInput(byte(b))))
-		table.Kinds[0][b], table.Kinds[1][b] = shapeKind(shapeInput(byte(b)), false), shapeKind(shapeInput(byte(b)), true)
+		table.Kinds[0][b] = shapeKind(shapeInput(byte(b)), false)
+		table.Kinds[1][b] = shapeKind(shapeInput(byte(b)), true)
 	}
+
 	rows := map[shapeState]int{}
 	for row, state := range states {
 		rows[state] = row
 	}
+
 	for row := 0; row < len(states); row++ {
 		if len(states) > shapeRows {
 			return nil, nil
 		}
+
 		for class, b := range []byte(shapeInputs) {
 			step := stepOf(states[row], b)
 			next, ok := rows[step.next]
 			if !ok {
 				next = len(states)
-				rows[step.next], states = next, append(states, step.next)
+				rows[step.next] = next
+				states = append(states, step.next)
 			}
 			if step.next.isPlain() {
 				step.flags |= shapePlain
 			}
+
 			emits := boolean(step.keep) + boolean(step.marker != 0)
 			table.Steps[row*shapeClasses+class] = uint32(next*shapeClasses)<<shapeNextShift |
 				uint32(step.marker)<<shapeMarkerShift | step.flags | emits

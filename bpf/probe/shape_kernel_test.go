@@ -19,11 +19,15 @@ func TestLiteralsMakeNoNewText(t *testing.T) {
 	const asked = 40
 	find := func(i int) []byte {
 		value := strings.Repeat(fmt.Sprint(i), 1+i%9)
-		return wire.Msg(0, wire.D{{Name: "find", Value: "orders"}, {Name: "filter", Value: wire.D{{Name: "customer", Value: value}, {Name: "at", Value: []wire.D{{{Name: "x", Value: int64(i)}}}}}},
+		return wire.Msg(0, wire.D{{Name: "find", Value: "orders"}, {
+			Name:  "filter",
+			Value: wire.D{{Name: "customer", Value: value}, {Name: "at", Value: []wire.D{{{Name: "x", Value: int64(i)}}}}},
+		},
 			{Name: "lsid", Value: wire.D{{Name: "id", Value: []byte(value)}}}, {Name: "$db", Value: "shop"}})
 	}
 	sql := func(i int) string {
-		return fmt.Sprintf("SELECT a FROM `orders` /* shop */ WHERE customer = '%s' AND sum > %d.%02d", strings.Repeat("it''s ", i%5), i*i*i, i)
+		return fmt.Sprintf("SELECT a FROM `orders` /* shop */ WHERE customer = '%s' AND sum > %d.%02d", strings.Repeat("it''s ", i%5),
+			i*i*i, i)
 	}
 	play := func(t *testing.T, timer *Statements) {
 		for _, tt := range []struct {
@@ -32,7 +36,10 @@ func TestLiteralsMakeNoNewText(t *testing.T) {
 			reply    []byte
 		}{
 			{ProtocolMySQL, func(i int) []byte { return wire.Packet(0, "\x03"+sql(i)) }, wire.Packet(1, "\x00\x00\x00\x02\x00\x00\x00")},
-			{ProtocolPostgres, func(i int) []byte { return wire.PG('Q', sql(i)+"\x00") }, append(wire.PG('C', "SELECT 1\x00"), wire.PG('Z', "I")...)},
+			{
+				ProtocolPostgres, func(i int) []byte { return wire.PG('Q', sql(i)+"\x00") },
+				append(wire.PG('C', "SELECT 1\x00"), wire.PG('Z', "I")...),
+			},
 			{ProtocolMongo, find, wire.Msg(0, wire.D{{Name: "ok", Value: 1.0}})},
 		} {
 			l := hostileLabOf(t, timer)
@@ -46,6 +53,7 @@ func TestLiteralsMakeNoNewText(t *testing.T) {
 					heard.hearsAll(t) // and has given it a number
 				}
 			}
+
 			require.NoError(t, c.Close())
 			requireCounted(t, timer, id, asked)
 			heard.hearsAll(t)
@@ -70,12 +78,14 @@ func FuzzTheKernelHashesAsTheAgentDoes(f *testing.F) {
 		`SELECT "t"."a", "t"."value1", c1_0.b FROM "t" WHERE a IN (1, 2) AND b = 'it''s' /* traceparent='x' */`,
 		"UPDATE `t` SET `a b` = 1, `名称` = '" + strings.Repeat("张", 200) + "' -- c\n",
 		"insert into t values (1, 'a'), (2, 'b')", "select 'a\\'b' " + strings.Repeat("x", 1500), `DECLARE "c_1" CURSOR FOR SELECT 1`,
-		string(wire.BSON(wire.D{{Name: "delete", Value: "a"}})) + "\x01\x20\x00\x00\x00deletes\x00" + string(wire.BSON(wire.D{{Name: "q", Value: "b"}})),
+		string(wire.BSON(wire.D{{Name: "delete", Value: "a"}})) + "\x01\x20\x00\x00\x00deletes\x00" +
+			string(wire.BSON(wire.D{{Name: "q", Value: "b"}})),
 	} {
 		for pad := range 9 {
 			f.Add([]byte(strings.Replace(text, " ", strings.Repeat(" ", 1+pad), 1)))
 		}
 	}
+
 	// Whole blocks of names, with each byte at each offset, and after literals that shift the output.
 	for pad := range 64 {
 		for _, column := range []string{`"t"."a 1", `, `"t"."a_1", `, "`t`.`value`, "} {
@@ -83,6 +93,7 @@ func FuzzTheKernelHashesAsTheAgentDoes(f *testing.F) {
 			f.Add([]byte("SELECT " + strings.Repeat("x", pad) + ", " + names + strings.Repeat("7", 1+pad%7) + ", " + names + "2"))
 		}
 	}
+
 	// Names that end at each offset, with the text or before a literal.
 	names := "SELECT " + strings.Repeat("\"a\".q, `b` x, ", 10)
 	for end := range names {
@@ -90,6 +101,7 @@ func FuzzTheKernelHashesAsTheAgentDoes(f *testing.F) {
 			f.Add([]byte(names[:end] + rest))
 		}
 	}
+
 	loaded := newReaders(f)
 	require.NoError(f, loaded.coll.Maps["rules"].Put(uint32(1), &queryCoreServerRules{Slot: 1, Secret: hashSecret}))
 	f.Fuzz(func(t *testing.T, text []byte) {

@@ -25,23 +25,30 @@ func TestTheAutomatonFitsItsTable(t *testing.T) {
 
 // Random texts of few tokens share hashes often. Whatever shares one must be read alike.
 func TestRandomTextsOfOneHashHaveOneDigest(t *testing.T) {
-	starts := []string{"", "", "select ", "insert into t values ", "insert into t values(1),", "savepoint ", "declare ", "close ", "fetch 1 from ", "/*a*/"}
+	starts := []string{
+		"", "", "select ", "insert into t values ", "insert into t values(1),", "savepoint ", "declare ", "close ",
+		"fetch 1 from ", "/*a*/",
+	}
 	tokens := []string{
-		" ", " ", " ", ",", ",", "(", ")", "1", "23", "4.5", "'a'", "''", "'b c'", "'", "?", "$1", "$2", "a", "a_1", "a_2", "e", "n", `"c_1"`, `"c_2"`,
-		"`d`", "`表`", "-", "+", "/*x*/", "/*y;*/", "/*", "*/", "-- z\n", "#w\n", ";", ".", ":", "::", "@", "[", "]", "=", `'\\'`, `'\n'`, "null", "in",
+		" ", " ", " ", ",", ",", "(", ")", "1", "23", "4.5", "'a'", "''", "'b c'", "'", "?", "$1", "$2", "a", "a_1", "a_2", "e", "n",
+		`"c_1"`, `"c_2"`,
+		"`d`", "`表`", "-", "+", "/*x*/", "/*y;*/", "/*", "*/", "-- z\n", "#w\n", ";", ".", ":", "::", "@", "[", "]", "=", `'\\'`, `'\n'`,
+		"null", "in",
 		"values", "cursor ", "all", "drop", "delete", "\n",
 	}
 	type key struct {
 		hash     uint64
 		postgres bool
 	}
-	first, shared := map[key]string{}, 0
+	first := map[key]string{}
+	shared := 0
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 150_000 {
 		text := starts[r.IntN(len(starts))]
 		for range 1 + r.IntN(8) {
 			text += tokens[r.IntN(len(tokens))]
 		}
+
 		for postgres, dialect := range map[bool]sqltext.Dialect{false: sqltext.MySQL, true: sqltext.PostgreSQL} {
 			k := key{shapeTable().sqlShape([]byte(text+strings.Repeat("\x00", int(boolean(postgres)))), postgres), postgres}
 			other, seen := first[k]
@@ -51,9 +58,11 @@ func TestRandomTextsOfOneHashHaveOneDigest(t *testing.T) {
 			if !seen || k.hash == 0 || other == text {
 				continue
 			}
+
 			shared++
 			for _, d := range []sqltext.Dialect{dialect, dialect | sqltext.Complete, dialect | sqltext.QuotedStrings} {
-				a, b := []byte(other), []byte(text)
+				a := []byte(other)
+				b := []byte(text)
 				if sqltext.Key(d, a) != sqltext.Key(d, b) || sqltext.Does(d, a) != sqltext.Does(d, b) ||
 					len(sqltext.Split(d, a)) != len(sqltext.Split(d, b)) {
 					t.Errorf("%q and %q have one hash (PostgreSQL: %v)", other, text, postgres)

@@ -98,11 +98,13 @@ func (re *registry) refreshUse() error {
 	if err != nil {
 		return err
 	}
+
 	for t := range sharedTables {
 		if err := re.coll.Maps["totals"].Lookup(uint32(t), &now.totals[t]); err != nil {
 			return fmt.Errorf("count the entries of %s: %w", t, err)
 		}
 	}
+
 	for t := range sharedTables {
 		u := &re.tables[t]
 		total := u.total + int(int32(now.totals[t]-re.counted.totals[t]))
@@ -111,6 +113,7 @@ func (re *registry) refreshUse() error {
 		}
 		u.total = total
 	}
+
 	re.counted = now
 	return nil
 }

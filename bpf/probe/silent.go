@@ -34,7 +34,8 @@ type silentSockets struct {
 // any, a scan of all connections must remove those that have had traffic. The caller holds sampling.
 func (sa *sampler) refreshSilent(limit int) (added bool, err error) {
 	sa.mu.RLock()
-	servers, ids := sa.servers, sa.ids // Set replaces the maps
+	servers := sa.servers
+	ids := sa.ids // Set replaces the maps
 	sa.mu.RUnlock()
 	if sa.silent == nil {
 		sa.silent = map[uint32]silentSockets{}
@@ -42,8 +43,11 @@ func (sa *sampler) refreshSilent(limit int) (added bool, err error) {
 			return false, nil // the agent is ready only after its first sample
 		}
 	}
+
 	maps.DeleteFunc(sa.silent, func(slot uint32, _ silentSockets) bool { return ids[slot] == "" })
-	now, tables, total := monotonic(), newSocketTables(sa.proc), 0
+	now := monotonic()
+	tables := newSocketTables(sa.proc)
+	total := 0
 	for _, server := range servers {
 		own, listed := sa.silent[server.slot]
 		if !listed && limit > 0 {
@@ -55,6 +59,7 @@ func (sa *sampler) refreshSilent(limit int) (added bool, err error) {
 		}
 		total += len(own.byName)
 	}
+
 	interval := silentCheck * time.Duration(1+total/checkRate)
 	for slot, own := range sa.silent {
 		if limit > 0 && own.byName != nil && now-own.checked >= interval {
@@ -104,6 +109,7 @@ func (sa *sampler) Silent(id string) (all []Activity) {
 	if server == nil {
 		return nil
 	}
+
 	sa.sampling.Lock()
 	defer sa.sampling.Unlock()
 	for _, x := range sa.silent[server.slot].byName {
@@ -113,6 +119,7 @@ func (sa *sampler) Silent(id string) (all []Activity) {
 		}
 		all = append(all, a)
 	}
+
 	slices.SortFunc(all, func(a, b Activity) int { return a.Client.Compare(b.Client) })
 	return all
 }

@@ -15,7 +15,8 @@ func TestSilentSocketsAreListedInTurnsAndForgottenWhenClosed(t *testing.T) {
 	for pid := 1; pid <= 3; pid++ {
 		fakeProcess(t, s.proc.Root, pid, map[int]string{3: "socket:[101]", 4: "socket:[102]", 5: "socket:[202]"})
 		server := &watchedServer{Watched: Watched{ID: fmt.Sprint(pid), PIDs: []int{pid}, Ports: []uint16{5432}}, slot: uint32(pid)}
-		s.servers[server.ID], s.ids[server.slot] = server, server.ID
+		s.servers[server.ID] = server
+		s.ids[server.slot] = server.ID
 	}
 	counts := func() map[string]int {
 		_, err := s.refreshSilent(2)

@@ -85,6 +85,7 @@ func (t *socketTables) roles(pid int, ports map[uint16]bool, other uint64) (map[
 	if err != nil {
 		return nil, fmt.Errorf("list sockets of process %d: %w", pid, err)
 	}
+
 	table, err := t.table(pid)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -92,6 +93,7 @@ func (t *socketTables) roles(pid int, ports map[uint16]bool, other uint64) (map[
 	if err != nil {
 		return nil, fmt.Errorf("read socket tables of process %d: %w", pid, err)
 	}
+
 	roles := make(map[int]uint32, len(fds))
 	for fd, inode := range fds {
 		roles[fd] = connIgnored

@@ -36,9 +36,11 @@ func fakeProcess(t *testing.T, root string, pid int, fds map[int]string) {
 	for _, sub := range []string{"fd", "ns", "net"} {
 		require.NoError(t, os.MkdirAll(filepath.Join(dir, sub), 0o755))
 	}
+
 	for fd, target := range fds {
 		require.NoError(t, os.Symlink(target, filepath.Join(dir, "fd", fmt.Sprint(fd))))
 	}
+
 	require.NoError(t, os.Symlink("net:[4026531840]", filepath.Join(dir, "ns", "net")))
 	for name, text := range map[string]string{"tcp": tcpTable, "tcp6": tcp6Table, "unix": unixTable} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "net", name), []byte(text), 0o644))

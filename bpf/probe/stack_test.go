@@ -57,6 +57,7 @@ func framesOf(instructions asm.Instructions) map[string]*frame {
 			current = &frame{size: 1}
 			frames[in.Symbol()] = current
 		}
+
 		class := in.OpCode.Class()
 		switch {
 		case in.IsFunctionCall():
@@ -78,7 +79,8 @@ func deepestChain(frames map[string]*frame, function string) (size int, chain []
 	own := frames[function]
 	for _, called := range own.calls {
 		if s, c := deepestChain(frames, called); s > size {
-			size, chain = s, c
+			size = s
+			chain = c
 		}
 	}
 	return size + (own.size+frameStep-1)/frameStep*frameStep, append([]string{function}, chain...)

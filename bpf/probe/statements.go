@@ -123,6 +123,7 @@ func OpenStatementsFor(m Mode, c Capacity) (*Statements, error) {
 	if c.Instances < 1 || c.Instances > MaxInstances || c.CPUs < 1 {
 		return nil, fmt.Errorf("open statement timer: capacity %+v needs 1 to %d instances and a CPU", c, MaxInstances)
 	}
+
 	s := newStatements(m, c)
 	var open func() error
 	switch m {
@@ -133,6 +134,7 @@ func OpenStatementsFor(m Mode, c Capacity) (*Statements, error) {
 	default:
 		return nil, fmt.Errorf("open statement timer: mode %q is not %q or %q", m, ModeFentry, ModeTracepoint)
 	}
+
 	if err := rlimit.RemoveMemlock(); err != nil {
 		return nil, fmt.Errorf("raise memlock limit: %w", err)
 	}
@@ -148,12 +150,15 @@ func newStatements(m Mode, c Capacity) *Statements {
 		programs: programs{mode: m, capacity: c, proc: proc, runDelay: countsRunDelay(proc)},
 		servers:  map[string]*watchedServer{}, ids: map[uint32]string{},
 	}}
-	r, logouts := &s.registry, make(chan Session, maxLogouts)
+	r := &s.registry
+	logouts := make(chan Session, maxLogouts)
 	s.peers = newPeerFinder(r)
 	s.counters = counters{registry: r, retired: map[string]uint64{}}
-	s.digestTable, s.preparedTable = digestTable{registry: r}, preparedTable{registry: r}
+	s.digestTable = digestTable{registry: r}
+	s.preparedTable = preparedTable{registry: r}
 	s.templateTable = templateTable{registry: r, readings: map[queryCoreDigestKey]*templateReading{}}
-	s.sampler, s.sweeper = sampler{registry: r}, sweeper{registry: r, closed: logouts}
+	s.sampler = sampler{registry: r}
+	s.sweeper = sweeper{registry: r, closed: logouts}
 	s.eventReader = eventReader{registry: r, logouts: logouts}
 	s.outcomeReader = outcomeReader{registry: r}
 	s.tlsReader = tlsReader{registry: r, tls: tlsText{attached: map[tlsTarget]*tlsProbes{}}}

@@ -46,6 +46,7 @@ func TestStatementsOfPostgres(t *testing.T) {
 			require.Zero(t, lost["unreadable"]+lost["connections_full"], "%v", lost)
 		})
 	}
+
 	t.Run("a kernel without BTF", func(t *testing.T) {
 		lab := &postgresLab{db: db, mode: ModeTracepoint, timer: openTimerWithoutBTF(t)}
 		t.Run("a connection older than the probe counts", func(t *testing.T) { lab.older(t, admin) })
@@ -89,14 +90,17 @@ func read(t *testing.T, s *Statements, id string) counts {
 		if op.Error {
 			name += "!"
 		}
+
 		require.Equal(t, op.Count, kernel.Sum(op.Classic))
 		if op.SumNanoseconds == 0 {
 			name += "?" // read between the kernel's additions; the next read has it
 		}
+
 		var native uint64
 		for _, n := range op.Native {
 			native += n
 		}
+
 		require.Equal(t, op.Count, native)
 		c[name] = op.Count
 	}
@@ -166,7 +170,10 @@ func (l *postgresLab) older(t *testing.T, c *dbserver.PostgresClient) {
 }
 
 func (l *postgresLab) pgbench(t *testing.T) {
-	const clients, each = 2, 25
+	const (
+		clients = 2
+		each    = 25
+	)
 	// Before it begins, pgbench asks for the scale and the partitions; this
 	// connection and those of the clients log in.
 	control := counts{"select": 2, "auth": 1 + clients}
@@ -215,21 +222,37 @@ func (l *postgresLab) messages(t *testing.T) {
 	if l.timer.syscalls {
 		requests = 1 // they cannot tell the replies apart
 	}
+
 	for _, tt := range []struct {
 		name, send string
 		replies    int
 		want       counts
 	}{
-		{"a comment and blanks before the word", dbserver.Message('Q', "\n  /* a: select */ \t UPDATE pgbench_tellers SET tbalance=0 WHERE tid=1\x00"), 1, counts{"update": 1}},
-		{"a line comment", dbserver.Message('Q', "-- name: Select :one\ndelete from pgbench_history where tid=-1\x00"), 1, counts{"delete": 1}},
+		{
+			"a comment and blanks before the word", dbserver.Message('Q',
+				"\n  /* a: select */ \t UPDATE pgbench_tellers SET tbalance=0 WHERE tid=1\x00"), 1, counts{"update": 1},
+		},
+		{
+			"a line comment", dbserver.Message('Q', "-- name: Select :one\ndelete from pgbench_history where tid=-1\x00"), 1,
+			counts{"delete": 1},
+		},
 		{"a query longer than the receive buffer", dbserver.Message('Q', "SELECT '"+long+"'\x00"), 1, counts{"select": 1}},
 		{"a parse is a prepare", pgParse(name, "INSERT INTO pgbench_history(tid) VALUES (-1)") + pgSync(), 1, counts{"prepare": 1}},
 		{"a named statement", pgBind(name) + pgDescribe() + pgExecute() + pgSync(), 1, counts{"insert": 1}},
-		{"begin goes with its statement", pgParse("", "BEGIN") + pgBind("") + pgExecute() + pgParse("", "SELECT 1") + pgBind("") + pgDescribe() + pgExecute() + pgSync(), 1, counts{"select": 1}},
+		{
+			"begin goes with its statement", pgParse("", "BEGIN") + pgBind("") + pgExecute() + pgParse("", "SELECT 1") + pgBind("") +
+				pgDescribe() + pgExecute() + pgSync(), 1, counts{"select": 1},
+		},
 		{"a commit", dbserver.Message('Q', "commit\x00"), 1, counts{"txn": 1}},
 		{"a long parameter", pgParse("", "SELECT '"+long+"'") + pgBind("") + pgExecute() + pgSync(), 1, counts{"select": 1}},
-		{"each Sync of a pipeline ends a request", strings.Repeat(pgParse("", "SELECT 1")+pgBind("")+pgExecute()+pgSync(), 3), 3, counts{"select": requests}},
-		{"a copy into the server", dbserver.Message('Q', "COPY pgbench_history(tid) FROM STDIN\x00") + dbserver.Message('d', "-1\n") + dbserver.Message('c', ""), 1, counts{"copy": 1}},
+		{
+			"each Sync of a pipeline ends a request", strings.Repeat(pgParse("", "SELECT 1")+pgBind("")+pgExecute()+pgSync(), 3), 3,
+			counts{"select": requests},
+		},
+		{
+			"a copy into the server", dbserver.Message('Q', "COPY pgbench_history(tid) FROM STDIN\x00") + dbserver.Message('d', "-1\n") +
+				dbserver.Message('c', ""), 1, counts{"copy": 1},
+		},
 		{"a copy out of the server", dbserver.Message('Q', "COPY (SELECT generate_series(1,3000)) TO STDOUT\x00"), 1, counts{"copy": 1}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -259,6 +282,7 @@ func (l *postgresLab) failures(t *testing.T) {
 	} {
 		require.True(t, c.Send(send).Error)
 	}
+
 	// What looks like the end of an error is none.
 	require.False(t, c.Query("SET application_name = ''").Error)
 	requireCounts(t, l.timer, id, counts{"select!": 4, "other!": 1, "set": 1})
@@ -284,10 +308,13 @@ func (l *postgresLab) refusedLogin(t *testing.T) {
 // On a slow machine the omitted work exceeds the margin, and the client's own time is the limit, up to a bound.
 func (l *postgresLab) durations(t *testing.T) {
 	// An emulated CPU takes many times as long for what the server leaves out.
-	margin, bound := 50*time.Microsecond, 5*time.Millisecond
+	margin := 50 * time.Microsecond
+	bound := 5 * time.Millisecond
 	if os.Getenv("VMTEST") != "" {
-		margin, bound = 100*margin, 3*bound
+		margin = 100 * margin
+		bound = 3 * bound
 	}
+
 	const each = 3
 	for _, tt := range []struct{ name, sql string }{
 		{"a wait", "SELECT pg_sleep(0.02)"},
@@ -304,11 +331,13 @@ func (l *postgresLab) durations(t *testing.T) {
 				for range each {
 					c.Query(tt.sql)
 				}
+
 				clients := time.Since(start) / each
 				requireCounts(t, l.timer, id, counts{"select": each})
 				ops, err := l.timer.Read(id)
 				require.NoError(t, err)
-				ours, theirs := time.Duration(ops[0].SumNanoseconds/each), statStatements(t, l.db)/each
+				ours := time.Duration(ops[0].SumNanoseconds / each)
+				theirs := statStatements(t, l.db) / each
 				t.Logf("ours %v, the server's %v, the client's %v", ours, theirs, clients)
 				require.GreaterOrEqual(t, ours, theirs)
 				agreed = ours <= max(theirs+theirs/100+margin, min(clients, theirs+bound))
@@ -359,13 +388,15 @@ func (l *postgresLab) outbound(t *testing.T) {
 	inner := "SELECT * FROM dblink(%s, 'UPDATE pgbench_tellers SET tbalance=0 WHERE tid=1 RETURNING tid') AS x(i int)"
 	// By a connection that the server made before it was watched, and by a new one.
 	require.False(t, c.Query(fmt.Sprintf(inner, "'old'")).Error)
-	require.False(t, c.Query(fmt.Sprintf(inner, fmt.Sprintf("'host=127.0.0.1 port=%d user=postgres dbname=postgres sslmode=disable'", l.db.Port))).Error)
+	require.False(t,
+		c.Query(fmt.Sprintf(inner, fmt.Sprintf("'host=127.0.0.1 port=%d user=postgres dbname=postgres sslmode=disable'", l.db.Port))).Error)
 	// dblink sets the other side's formats before it fetches.
 	want := counts{"select": 2, "update": 2, "auth": 1}
 	got := read(t, l.timer, id)
 	if n := got["set"]; n > 0 {
 		want["set"] = n
 	}
+
 	requireCounts(t, l.timer, id, want)
 	c.Query("SELECT dblink_disconnect('old')")
 }

@@ -83,10 +83,18 @@ func TestClassicBoundsRise(t *testing.T) {
 
 func TestOperation(t *testing.T) {
 	v := queryCoreOperationValue{Blocked: 5, More: 9}
-	v.Stripes[0].In, v.Stripes[7].In, v.Stripes[1].Out, v.Stripes[2].Rows = 2, 4, 7, 8
-	v.Stripes[3].WholeSum, v.PartsSum, v.FirstSum = 7_000_000, 11, 10
-	v.Buckets[0], v.Buckets[len(v.Buckets)-1] = 2, 1
-	v.First[0], v.First[40], v.First[55] = 2, 2, 4
+	v.Stripes[0].In = 2
+	v.Stripes[7].In = 4
+	v.Stripes[1].Out = 7
+	v.Stripes[2].Rows = 8
+	v.Stripes[3].WholeSum = 7_000_000
+	v.PartsSum = 11
+	v.FirstSum = 10
+	v.Buckets[0] = 2
+	v.Buckets[len(v.Buckets)-1] = 1
+	v.First[0] = 2
+	v.First[40] = 2
+	v.First[55] = 4
 	op := operation(&v)
 	require.Equal(t, Distribution{Count: 8, SumNanoseconds: 7_000_010, Native: map[int]uint64{-40: 2, 0: 2, 15: 4}}, op.FirstByte)
 	require.Equal(t, []uint64{5, 6, 7, 8, 12}, []uint64{op.BlockedNanoseconds, op.RequestBytes, op.ResponseBytes, op.Rows, op.Statements})
@@ -108,6 +116,7 @@ func TestPlaces(t *testing.T) {
 		check(int64(bound))
 		check(int64(bound) + 1)
 	}
+
 	for i := NativeLowest; i < 57; i++ {
 		bound := int64(math.Exp2(float64(i)/8) * 1e9)
 		check(bound)

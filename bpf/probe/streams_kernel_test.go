@@ -81,17 +81,20 @@ func TestReplicasThatAreOlderThanTheProbe(t *testing.T) {
 						require.NoError(t, timer.Set(nil))
 						require.NoError(t, r.write())
 						w := watchedWithTLS(t, fmt.Sprint("reads ", reads), r.protocol, r.primary)
-						w.TLSText, w.Audit = reads, AuditWrite
+						w.TLSText = reads
+						w.Audit = AuditWrite
 						require.NoError(t, timer.Set([]Watched{w}))
 						for range writes {
 							time.Sleep(10 * time.Millisecond)
 							require.NoError(t, r.write())
 						}
+
 						// Without its text, only repetition shows a thread that receives acknowledgements.
 						want := counts{"update": writes}
 						if encrypted && !reads && r.protocol == ProtocolMySQL {
 							want["tls"] = 2
 						}
+
 						requireOnlyStream(t, timer, w.ID, want)
 						heard.hearsAll(t)
 						require.Len(t, heard.of(w.ID), writes, "audit records")
@@ -104,7 +107,10 @@ func TestReplicasThatAreOlderThanTheProbe(t *testing.T) {
 
 // An idle replica reports its status before the probe sees any of the stream. Its primary receives one byte of that first.
 func TestAReplicaThatSpeaksFirst(t *testing.T) {
-	const writes, statusInterval = 5, time.Second
+	const (
+		writes         = 5
+		statusInterval = time.Second
+	)
 	r := synchronousPostgres(t, false)
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		listen(t, timer)
@@ -155,6 +161,7 @@ func TestRedisClientsThatOnlyListen(t *testing.T) {
 			for range 3 {
 				require.NoError(t, publisher.run("PUBLISH c news"))
 			}
+
 			requireOnlyStream(t, timer, w.ID, counts{"other": 3})
 			require.NoError(t, conn.Close())
 		}
@@ -166,7 +173,11 @@ func TestStreamsWithoutAcknowledgements(t *testing.T) {
 	more := wire.Msg(wire.MongoMoreToCome, wire.D{{Name: "ok", Value: 1.0}})
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		l := hostileLabOf(t, timer)
-		for protocol, data := range map[Protocol][]byte{ProtocolMySQL: event, ProtocolPostgres: wire.PG('d', "dbackup"), ProtocolMongo: more} {
+		for protocol, data := range map[Protocol][]byte{
+			ProtocolMySQL:    event,
+			ProtocolPostgres: wire.PG('d', "dbackup"),
+			ProtocolMongo:    more,
+		} {
 			id := l.watch(t, protocol)
 			l.play(t, wire.Server(data, data))
 			requireOnlyStream(t, timer, id, counts{})

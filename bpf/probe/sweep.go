@@ -29,7 +29,8 @@ type sweeper struct {
 func (s *Statements) sweep(removed bool) error {
 	err := errors.Join(s.sweepCounters(removed), s.forgetTexts(), s.sweepProcesses(), s.sweepLongTexts())
 	s.skipped++
-	s.sweepDue, s.sampled = s.sampled, false
+	s.sweepDue = s.sampled
+	s.sampled = false
 	if removed || !s.sweepDue {
 		s.awake = awakeSet{}
 	}
@@ -97,6 +98,7 @@ func (sw *sweeper) sweepProcesses() error {
 	if err = errors.Join(err, sw.recounted(tablePIDs, use)); sw.syscalls {
 		return err
 	}
+
 	return errors.Join(err, kernel.DeleteFunc(sw.coll.Maps["tls_calls"], func(thread uint64, v *queryCoreTlsCall) bool {
 		server := sw.servers[sw.ids[v.Slot]]
 		return server == nil || !server.tls.On || ended(server, uint32(thread))
@@ -109,6 +111,7 @@ func (sw *sweeper) sweepLongTexts() error {
 	if sw.syscalls {
 		return nil
 	}
+
 	var use tableUse
 	err := sweepKeys(sw.coll.Maps["long_texts"], func(key uint64) bool {
 		var c queryCoreConnection
@@ -143,7 +146,8 @@ func (sw *sweeper) sweeping(scan connectionScan) connectionScan {
 			}
 			visit(key, c)
 		})
-		sw.round, sw.began = sw.round+1, [2]time.Duration{sw.began[1], began}
+		sw.round = sw.round + 1
+		sw.began = [2]time.Duration{sw.began[1], began}
 		return errors.Join(append(errs, err)...)
 	}
 }
@@ -200,6 +204,7 @@ func (sw *sweeper) withoutClosed(scan connectionScan) connectionScan {
 	if sw.mode == ModeFentry {
 		return scan
 	}
+
 	return func(visit func(uint64, *queryCoreConnection)) error {
 		return scan(func(key uint64, c *queryCoreConnection) {
 			refused := c.Operation == operationAuth && c.Error != 0
@@ -241,6 +246,7 @@ func (sw *sweeper) logout(key uint64, c *queryCoreConnection) {
 	if !ok || c.State == stateIgnored || c.Flags&connListener != 0 {
 		return
 	}
+
 	server := sw.servers[id]
 	switch {
 	case c.Phase != phaseIdle && operationName(c.Operation) != "tls":
@@ -249,6 +255,7 @@ func (sw *sweeper) logout(key uint64, c *queryCoreConnection) {
 	case sw.hasUnparsedRequest(key, c):
 		sw.countLoss(server, "aborted", server.Audit.operations() != 0)
 	}
+
 	select {
 	case sw.closed <- Session{ID: id, Connection: key, Event: SessionLogout, At: time.Now()}:
 	default:
@@ -259,8 +266,14 @@ func (sw *sweeper) logout(key uint64, c *queryCoreConnection) {
 // hasUnparsedRequest reports whether a connection has ended with a TLS record that was not parsed, as after a kill.
 // It is drop_deferred and is_goodbye of headers/tls/receive.h.
 func (sw *sweeper) hasUnparsedRequest(key uint64, c *queryCoreConnection) bool {
-	const overhead13, javaPadding = 17, 16
-	const alertSize, quitSize = 2, 5
+	const (
+		overhead13  = 17
+		javaPadding = 16
+	)
+	const (
+		alertSize = 2
+		quitSize  = 5
+	)
 	if c.Deferred == 0 || c.State != stateTLSRead {
 		return false
 	}
@@ -293,9 +306,11 @@ func sweepKeys[K comparable](m *ebpf.Map, gone func(K) bool) error {
 		previous := key
 		err = m.NextKey(&previous, &key)
 	}
+
 	if err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 		return fmt.Errorf("walk %s: %w", m, err)
 	}
+
 	for _, key := range found {
 		if err := m.Delete(&key); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
 			return fmt.Errorf("delete from %s: %w", m, err)

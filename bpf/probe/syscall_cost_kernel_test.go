@@ -23,7 +23,8 @@ func BenchmarkSystemCallCost(b *testing.B) {
 	stats, err := MeasureRunTime()
 	require.NoError(b, err)
 	defer stats.Close()
-	sockets, syscalls := openTimer(b, ModeTracepoint), openSyscallTimer(b)
+	sockets := openTimer(b, ModeTracepoint)
+	syscalls := openSyscallTimer(b)
 	require.False(b, sockets.syscalls, "this benchmark needs the socket tracepoints of Linux 6.3")
 	listen(b, sockets)
 	listen(b, syscalls)
@@ -39,9 +40,11 @@ func BenchmarkSystemCallCost(b *testing.B) {
 				}
 				var bySocket, bySyscall, ratios []float64
 				for i := 0; b.Loop(); i++ {
-					bySocket, bySyscall = append(bySocket, round(sockets)), append(bySyscall, round(syscalls))
+					bySocket = append(bySocket, round(sockets))
+					bySyscall = append(bySyscall, round(syscalls))
 					ratios = append(ratios, bySyscall[i]/bySocket[i])
 				}
+
 				median := func(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
 				b.ReportMetric(median(bySocket), "sockets-ns")
 				b.ReportMetric(median(bySyscall), "syscalls-ns")
@@ -78,7 +81,8 @@ func BenchmarkSystemCallDigests(b *testing.B) {
 			}}))
 			conn, err := wire.Open(b.Context(), l, wire.RecvSend)
 			require.NoError(b, err)
-			start, sent := time.Now(), 0
+			start := time.Now()
+			sent := 0
 			for b.Loop() {
 				for range rate {
 					time.Sleep(time.Until(start.Add(time.Duration(sent) * time.Second / rate)))
@@ -86,6 +90,7 @@ func BenchmarkSystemCallDigests(b *testing.B) {
 					sent++
 				}
 			}
+
 			b.ReportMetric(float64(sent)/time.Since(start).Seconds(), "statements/s")
 			require.NoError(b, conn.Close())
 			heard.hearsAll(b)

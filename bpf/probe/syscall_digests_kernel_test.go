@@ -50,10 +50,12 @@ func sqlSenders() []sqlSender {
 func TestLongStatementsKeepTheirDigests(t *testing.T) {
 	const repeats = 20
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, heard := hostileLabOf(t, timer), listen(t, timer)
+		l := hostileLabOf(t, timer)
+		heard := listen(t, timer)
 		for _, s := range sqlSenders() {
 			t.Run(s.name, func(t *testing.T) {
-				id, c := l.watch(t, s.protocol), l.open(t)
+				id := l.watch(t, s.protocol)
+				c := l.open(t)
 				var texts []string
 				for _, size := range []int{20, 300, 1500, 3950} {
 					for _, column := range []string{"id", "customer"} {
@@ -66,6 +68,7 @@ func TestLongStatementsKeepTheirDigests(t *testing.T) {
 						}
 					}
 				}
+
 				require.NoError(t, c.Close())
 				requireCounts(t, timer, id, counts{"select": uint64(repeats * len(texts))})
 				heard.hearsAll(t)
@@ -104,19 +107,22 @@ func (l *listener) forgetTexts() {
 // The agent drops a text whose hash it cannot reproduce. These end at each border between the kernel's pieces.
 func TestSystemCallModeHashesAsTheAgentDoes(t *testing.T) {
 	timer := openSyscallTimer(t)
-	l, heard := hostileLabOf(t, timer), listen(t, timer)
+	l := hostileLabOf(t, timer)
+	heard := listen(t, timer)
 	var sizes []int
 	for _, border := range []int{24, 176, 240, 368, 384, 416, 2048, 2416, maxSyscallText} {
 		for size := border - 9; size <= border+9; size++ {
 			sizes = append(sizes, size)
 		}
 	}
+
 	for name, filler := range map[string]string{
 		"names": "a_1,", "literals": "1+'b'-", "markers": "?a", "ambiguous": `'\'' `, "one string": "'" + strings.Repeat("x", 5000),
 	} {
 		for _, s := range sqlSenders()[:2] {
 			t.Run(name+"/"+s.name, func(t *testing.T) {
-				id, c := l.watch(t, s.protocol), l.open(t)
+				id := l.watch(t, s.protocol)
+				c := l.open(t)
 				for _, size := range sizes {
 					start := fmt.Sprintf("select t%d ", size)
 					require.NoError(t, c.Ask(s.request((start + strings.Repeat(filler, 1+size/len(filler)))[:size]), s.reply))
@@ -128,6 +134,7 @@ func TestSystemCallModeHashesAsTheAgentDoes(t *testing.T) {
 			})
 		}
 	}
+
 	t.Run("documents", func(t *testing.T) {
 		l.watch(t, ProtocolMongo)
 		c := l.open(t)
@@ -142,9 +149,13 @@ func TestSystemCallModeHashesAsTheAgentDoes(t *testing.T) {
 }
 
 func TestATruncatedInsertIsNotACompleteOne(t *testing.T) {
-	const start, row = "INSERT INTO t VALUES (10)", ",(2)"
+	const (
+		start = "INSERT INTO t VALUES (10)"
+		row   = ",(2)"
+	)
 	timer := openSyscallTimer(t)
-	l, heard := hostileLabOf(t, timer), listen(t, timer)
+	l := hostileLabOf(t, timer)
+	heard := listen(t, timer)
 	l.watch(t, ProtocolMySQL)
 	c := l.open(t)
 	// One of these is cut right after a row.
@@ -162,7 +173,8 @@ func TestATruncatedInsertIsNotACompleteOne(t *testing.T) {
 // The agent gets the text of each statement that a client prepares together with others.
 func TestStatementsThatArePreparedTogetherHaveTheirTexts(t *testing.T) {
 	timer := openSyscallTimer(t)
-	l, heard := hostileLabOf(t, timer), listen(t, timer)
+	l := hostileLabOf(t, timer)
+	heard := listen(t, timer)
 	l.watch(t, ProtocolPostgres)
 	var texts []string
 	var request string
@@ -170,6 +182,7 @@ func TestStatementsThatArePreparedTogetherHaveTheirTexts(t *testing.T) {
 		texts = append(texts, ormSelect(size, fmt.Sprint("column", i), 0))
 		request += pgParse(fmt.Sprint("S_", i), texts[i])
 	}
+
 	l.play(t, wire.Client([]byte(request+pgSync())), wire.Server(slices.Concat(wire.PG('1', ""), wire.PG('Z', "I"))))
 	for _, text := range texts {
 		heard.awaitText(t, text)

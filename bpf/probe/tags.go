@@ -56,6 +56,7 @@ func (f TagForm) patterns(railsLeads bool) []tagPattern {
 			{form: f, elements: f.Key + ":" + string(bareField), names: names, trailingOnly: !railsLeads},
 		}
 	}
+
 	p := tagPattern{form: f, elements: string(anyBlanks)}
 	for rest := strings.TrimSpace(f.Leading); rest != ""; {
 		literal, field, found := strings.Cut(rest, "{")
@@ -64,7 +65,8 @@ func (f TagForm) patterns(railsLeads bool) []tagPattern {
 		p.elements += literal
 		switch {
 		case name != "":
-			p.elements, p.names = p.elements+string(bareField), append(p.names, name)
+			p.elements = p.elements + string(bareField)
+			p.names = append(p.names, name)
 		case found:
 			p.elements += string(droppedField)
 		}
@@ -130,6 +132,7 @@ func (a *automaton) step(s shapeState, b byte) shapeStep {
 			step.marker = markCode // otherwise the hash could not tell it from the end of the comment
 		}
 	}
+
 	slices.Sort(active)
 	step.next.tags = strings.Join(slices.Compact(active), patternEnd)
 	return step
@@ -143,10 +146,12 @@ func (a *automaton) advance(tags string, b byte, leading bool) (active []string,
 			keep = keep || rest[0] == bareField && b >= ' '
 			rest = rest[1:]
 		}
+
 		switch {
 		case rest == "":
 		case rest[0] <= anyBlanks:
-			active, keep = append(active, rest), keep || rest[0] < droppedField
+			active = append(active, rest)
+			keep = keep || rest[0] < droppedField
 			quoted = quoted || rest[0] == quotedField
 		case rest[0] == b:
 			keep = true
@@ -155,6 +160,7 @@ func (a *automaton) advance(tags string, b byte, leading bool) (active []string,
 			}
 		}
 	}
+
 	if isTagBorder(b) && !quoted {
 		active = append(active, a.starting(leading, false)...)
 	}
@@ -169,6 +175,7 @@ func (p *tagPattern) match(text []byte) (tags []Tag, rest []byte) {
 		for n < len(text) && inField(elements, text[n]) {
 			n++
 		}
+
 		switch e := elements[0]; {
 		case e < droppedField:
 			if n > 0 {
@@ -199,15 +206,18 @@ func (a *automaton) tagsIn(text []byte, complete bool) (tags []Tag) {
 		if !ok || !closed {
 			break
 		}
-		tags, text = append(tags, a.tagsOf(comment, true)...), rest
+		tags = append(tags, a.tagsOf(comment, true)...)
+		text = rest
 	}
+
 	for complete {
 		body, ok := bytes.CutSuffix(bytes.TrimRight(text, "; \t\r\n"), []byte("*/"))
 		start := bytes.LastIndex(body, []byte("/*"))
 		if !ok || start < 0 || endsInQuotes(body[start:]) {
 			break
 		}
-		tags, text = append(tags, a.tagsOf(body[start+len("/*"):], false)...), body[:start]
+		tags = append(tags, a.tagsOf(body[start+len("/*"):], false)...)
+		text = body[:start]
 	}
 	return tags
 }
@@ -287,15 +297,18 @@ func (pr *programs) SetTags(forms []TagForm) (rejected []TagForm, _ error) {
 		a = newAutomaton(nil)
 		for _, f := range forms {
 			if larger := newAutomaton(append(accepted, f)); larger != nil {
-				a, accepted = larger, append(accepted, f)
+				a = larger
+				accepted = append(accepted, f)
 			} else {
 				rejected = append(rejected, f)
 			}
 		}
 	}
+
 	if err := pr.coll.Maps["shapes"].Put(uint32(0), a.table); err != nil {
 		return nil, fmt.Errorf("update the SQL automaton: %w", err)
 	}
+
 	pr.tags.Store(a)
 	return rejected, nil
 }

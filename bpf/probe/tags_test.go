@@ -43,6 +43,7 @@ func TestTagsInComments(t *testing.T) {
 	} {
 		assert.Equal(t, want, describeTags(a, text), text)
 	}
+
 	assert.Equal(t, []Tag{{Form: testForms[2], Value: "id17"}}, a.tagsIn([]byte("/* id17 */ select 1"), true))
 	assert.Empty(t, a.tagsIn([]byte("select '/* route=secret */"), false))
 }
@@ -67,6 +68,7 @@ func TestOnlyTagsChangeAHash(t *testing.T) {
 		for _, text := range []string{"select a from t where b = 1", "/* 1 */ savepoint a_1", "insert into t values (1), (2)"} {
 			assert.Equal(t, shapeTable().sqlShape([]byte(text), postgres) != 0, hash(text) != 0, text)
 		}
+
 		assert.Equal(t, shapeTable().sqlShape([]byte("select 1 /* x */"), postgres), hash("select 1 /* x */"))
 		assert.Equal(t, hash("select 1 /*route='a',traceparent='00-1a'*/"), hash("select 2 /*route='a',traceparent='00-ac'*/"))
 		assert.Equal(t, hash("/* core|17|TX1 */ select 1"), hash("/* core|18a|TX1 */ select 2"))
@@ -85,8 +87,13 @@ func TestRandomTextsOfOneHashHaveTheSameTags(t *testing.T) {
 }
 
 func checkRandomTags(t *testing.T, a *automaton) {
-	parts := []string{"route:p", "route:q", "route='a'", "route='b c'", "route=g", "route=w", "action='/*'", "action='/'", "x='1'", ",", " ", "|", "~", "7", "k", "*/ drop /*"}
-	first, shared, r := map[uint64]string{}, 0, rand.New(rand.NewPCG(1, 2))
+	parts := []string{
+		"route:p", "route:q", "route='a'", "route='b c'", "route=g", "route=w", "action='/*'", "action='/'", "x='1'", ",", " ", "|", "~",
+		"7", "k", "*/ drop /*",
+	}
+	first := map[uint64]string{}
+	shared := 0
+	r := rand.New(rand.NewPCG(1, 2))
 	comment := func() string {
 		text := "/*"
 		for range r.IntN(6) {

@@ -42,11 +42,13 @@ type templateReading struct {
 
 // Templates returns the transactions that have finished since its last call, by Watched.ID.
 func (tt *templateTable) Templates() (map[string][]Template, error) {
-	m, all := tt.coll.Maps["templates"], map[string][]Template{}
+	m := tt.coll.Maps["templates"]
+	all := map[string][]Template{}
 	var use tableUse
 	var errs []error
 	err := kernel.Each(m, func(k queryCoreDigestKey, v *queryCoreTemplateValue) {
-		id, last := tt.ids[k.Slot], tt.readings[k]
+		id := tt.ids[k.Slot]
+		last := tt.readings[k]
 		if last == nil {
 			last = new(templateReading)
 			tt.readings[k] = last
@@ -69,7 +71,10 @@ func (tt *templateTable) Templates() (map[string][]Template, error) {
 }
 
 func (v *queryCoreTemplateValue) since(old *queryCoreTemplateValue, withSteps bool) Template {
-	const commit, rollback = 1, 2 // OUTCOME_COMMIT and OUTCOME_ROLLBACK
+	const (
+		commit   = 1
+		rollback = 2
+	) // OUTCOME_COMMIT and OUTCOME_ROLLBACK
 	t := Template{
 		Calls: kernel.Sum(v.Outcomes[:]) - kernel.Sum(old.Outcomes[:]), Statements: v.Statements - old.Statements,
 		Commits: v.Outcomes[commit] - old.Outcomes[commit], Rollbacks: v.Outcomes[rollback] - old.Outcomes[rollback],
@@ -77,7 +82,8 @@ func (v *queryCoreTemplateValue) since(old *queryCoreTemplateValue, withSteps bo
 	for i, s := range v.Steps {
 		o := old.Steps[i]
 		step := TemplateStep{uint32(s.Digest), s.Calls - o.Calls, time.Duration(s.Busy - o.Busy), time.Duration(s.Idle - o.Idle)}
-		t.Busy, t.Idle = t.Busy+step.Busy, t.Idle+step.Idle
+		t.Busy = t.Busy + step.Busy
+		t.Idle = t.Idle + step.Idle
 		if withSteps && step.Digest != 0 {
 			t.Steps = append(t.Steps, step)
 		}

@@ -161,6 +161,7 @@ func (l templateLab) idleTime() {
 	for _, d := range all {
 		idle[d.Digest] = d.Idle
 	}
+
 	require.Equal(l, x.Steps[1].Idle, idle[x.Steps[1].Digest])
 	require.Zero(l, idle[x.Steps[2].Digest])
 }

@@ -50,14 +50,17 @@ func timerOf(t testing.TB, way string, open func() (*Statements, error)) *Statem
 		t.Cleanup(func() { require.NoError(t, s.Close()) })
 		if free {
 			loaded.coll.Close()
-			*loaded, s.links = loadedTimer{coll: duplicate(t, s.coll), user: s, links: s.links}, nil
+			*loaded = loadedTimer{coll: duplicate(t, s.coll), user: s, links: s.links}
+			s.links = nil
 		}
 	}
+
 	if loaded == nil {
 		loadedTimers[way] = &loadedTimer{coll: duplicate(t, s.coll), user: s}
 	} else if free {
 		t.Cleanup(func() { require.NoError(t, zeroAll(loaded.coll.Maps["settings"])) }) // attached programs then do nothing
 	}
+
 	s.tls.budget = tlsBudget{rate: 1, window: time.Hour} // a slow machine must not pause the uprobes
 	require.NoError(t, s.Verify(t.Context()))
 	if _, measures := t.(*testing.B); measures {
@@ -73,18 +76,22 @@ func (l *loadedTimer) again(t testing.TB) *Statements {
 	for name, m := range l.coll.Maps {
 		require.NoError(t, empty(m), name)
 	}
+
 	s := newStatements(l.user.mode, l.user.capacity)
-	s.coll, s.syscalls = duplicate(t, l.coll), l.user.syscalls
+	s.coll = duplicate(t, l.coll)
+	s.syscalls = l.user.syscalls
 	l.user = s
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
 	if l.links != nil {
 		return s
 	}
+
 	err := s.attach()
 	if errors.Is(err, unix.ENOENT) && !s.syscalls {
 		require.NoError(t, s.Close())
 		return nil
 	}
+
 	require.NoError(t, err)
 	return s
 }
@@ -98,6 +105,7 @@ func duplicate(t testing.TB, c *ebpf.Collection) *ebpf.Collection {
 		d.Programs[name], err = p.Clone()
 		require.NoError(t, err, name)
 	}
+
 	for name, m := range c.Maps {
 		d.Maps[name], err = m.Clone()
 		require.NoError(t, err, name)
@@ -126,7 +134,8 @@ func bytesOf(size uint32, n int) reflect.Value {
 }
 
 func deleteAll(m *ebpf.Map) error {
-	keys, values := bytesOf(m.KeySize(), kernel.BatchSize).Interface(), bytesOf(m.ValueSize(), kernel.BatchSize).Interface()
+	keys := bytesOf(m.KeySize(), kernel.BatchSize).Interface()
+	values := bytesOf(m.ValueSize(), kernel.BatchSize).Interface()
 	var cursor ebpf.MapBatchCursor
 	for {
 		if _, err := m.BatchLookupAndDelete(&cursor, keys, values, nil); errors.Is(err, ebpf.ErrKeyNotExist) {
@@ -156,10 +165,12 @@ func zeroAll(m *ebpf.Map) error {
 	if info, err := m.Info(); err != nil || info.Frozen() || info.Name == "shapes" { // Linux 4.19 cannot freeze it
 		return err
 	}
+
 	var zero any = make([]byte, m.ValueSize())
 	if m.Type() == ebpf.PerCPUArray {
 		zero = bytesOf(m.ValueSize(), ebpf.MustPossibleCPU()).Interface()
 	}
+
 	for key := range m.MaxEntries() {
 		if err := m.Put(key, zero); err != nil {
 			return err

@@ -66,7 +66,8 @@ type serverTLS struct {
 func (t *serverTLS) withoutUprobes(why error) TLSText {
 	text := TLSText{Detail: why.Error(), NeededBy: t.NeededBy}
 	if t.verified {
-		text.On, text.Method = true, TLSInPlace
+		text.On = true
+		text.Method = TLSInPlace
 	}
 	return text
 }
@@ -131,6 +132,7 @@ func (tr *tlsReader) TLSText(id string) (TLSText, bool) {
 	if !ok || !server.Watched.TLSText {
 		return TLSText{}, false
 	}
+
 	text := server.tls.TLSText
 	if p := server.tls.probes; p != nil {
 		p.mu.Lock()
@@ -210,6 +212,7 @@ func (tr *tlsReader) attachTLS(servers map[string]*watchedServer) (unwanted []*t
 			server.tls.TLSText = server.tls.withoutUprobes(err)
 		}
 	}
+
 	for target, probes := range tr.tls.attached {
 		if !wanted[target] {
 			_ = tr.tls.retired.add(probes.entries) // only statistics are lost
@@ -237,14 +240,17 @@ func (tr *tlsReader) attachServer(server *watchedServer) (tlsTarget, error) {
 	if tr.syscalls {
 		return tlsTarget{}, errNoUprobes
 	}
+
 	lib, err := findLibssl(tr.proc, server.PIDs)
 	if err != nil {
 		return tlsTarget{}, err
 	}
+
 	target := tlsTarget{file: lib.file}
 	if !server.forks() {
 		target.pid = lib.pid
 	}
+
 	probes, ok := tr.tls.attached[target]
 	if !ok {
 		if err := tr.proc.CheckUretprobeSafe(target.pid); err != nil {
@@ -257,11 +263,16 @@ func (tr *tlsReader) attachServer(server *watchedServer) (tlsTarget, error) {
 		probes = tr.startTLS(code, target.pid)
 		tr.tls.attached[target] = probes
 	}
+
 	if probes.err != nil {
 		return target, probes.err
 	}
+
 	t := &server.tls
-	t.probes, t.On, t.Detail, t.Method = probes, true, lib.path, TLSUprobes
+	t.probes = probes
+	t.On = true
+	t.Detail = lib.path
+	t.Method = TLSUprobes
 	if t.verified {
 		t.Method = TLSInPlaceAndUprobes
 	}
@@ -302,7 +313,8 @@ func (tr *tlsReader) loadTLS() error {
 		if err != nil {
 			return fmt.Errorf("load program for TLS: %w", err)
 		}
-		t.coll, t.spec = coll, spec
+		t.coll = coll
+		t.spec = spec
 
 		t.trap, err = t.try()
 		if err != nil {
@@ -334,14 +346,17 @@ func (t *tlsText) try() (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	self, err := link.OpenExecutable("/proc/self/exe")
 	if err != nil {
 		return 0, err
 	}
+
 	probe, err := self.Uprobe("", t.coll.Programs["on_tls_trial"], &link.UprobeOptions{Address: offset, PID: os.Getpid()})
 	if err != nil {
 		return 0, err
 	}
+
 	before, err := countTraps(t.coll.Maps["tls_traps"])
 	runtime.LockOSThread()
 	least := time.Duration(math.MaxInt64)
@@ -353,6 +368,7 @@ func (t *tlsText) try() (time.Duration, error) {
 		}
 		least = min(least, threadTime()-began)
 	}
+
 	runtime.UnlockOSThread()
 	after, err2 := countTraps(t.coll.Maps["tls_traps"])
 	if err := errors.Join(err, err2, probe.Close()); err != nil {

@@ -48,14 +48,17 @@ type tlsAccount struct {
 // begin starts a slice. cost is the total so far, here and below.
 func (a *tlsAccount) begin(cost time.Duration, now time.Time) {
 	a.charge(cost, now)
-	a.cleared, a.checked, a.checkedCost = now, now, cost
+	a.cleared = now
+	a.checked = now
+	a.checkedCost = cost
 }
 
 func (a *tlsAccount) charge(cost time.Duration, now time.Time) {
 	if !a.updated.IsZero() {
 		a.debt = max(0, a.debt+cost-a.cost-a.over(now.Sub(a.updated)))
 	}
-	a.cost, a.updated = cost, now
+	a.cost = cost
+	a.updated = now
 }
 
 // poll charges attached probes. It returns when to poll again, or false if the slice must end.
@@ -68,8 +71,10 @@ func (a *tlsAccount) poll(cost time.Duration, now time.Time) (time.Duration, boo
 		if cost-a.checkedCost <= a.over(elapsed) {
 			a.share = 0
 		}
-		a.checked, a.checkedCost = now, cost
+		a.checked = now
+		a.checkedCost = cost
 	}
+
 	if a.debt == 0 {
 		a.cleared = now
 		if a.share == 0 {
@@ -106,9 +111,12 @@ func (b *busiestServer) compare(requests map[uint32]uint64, now time.Time) {
 	var all, most uint64
 	for slot, n := range requests {
 		added := n - min(n, b.requests[slot])
-		all, most = all+added, max(most, added)
+		all = all + added
+		most = max(most, added)
 	}
-	b.compared, b.requests, b.others = now, requests, float64(all-most)/float64(max(1, all))
+	b.compared = now
+	b.requests = requests
+	b.others = float64(all-most) / float64(max(1, all))
 }
 
 // charge takes the cumulative cost of the target, and returns that of its busiest server.

@@ -27,7 +27,10 @@ func newSimulatedTarget() *simulatedTarget {
 
 // run applies a load, in CPUs used by attached probes, for at least d. It returns the time that passed.
 func (s *simulatedTarget) run(load float64, d time.Duration) time.Duration {
-	spend := func(d time.Duration) { s.now, s.cost = s.now.Add(d), s.cost+time.Duration(load*float64(d)) }
+	spend := func(d time.Duration) {
+		s.now = s.now.Add(d)
+		s.cost = s.cost + time.Duration(load*float64(d))
+	}
 	began := s.now
 	for wait, ok := tlsIdlePoll, true; s.now.Sub(began) < d; {
 		spend(wait)

@@ -88,7 +88,9 @@ func (s *tlsServer) connectPostgres(t testing.TB, config *tls.Config) driverSess
 
 func (s *tlsServer) connectMySQL(t testing.TB, config *tls.Config) driverSession {
 	settings := mysql.NewConfig()
-	settings.User, settings.Addr, settings.TLS = "root", s.Address(), config
+	settings.User = "root"
+	settings.Addr = s.Address()
+	settings.TLS = config
 	connector, err := mysql.NewConnector(settings)
 	require.NoError(t, err)
 	pool := sql.OpenDB(connector)
@@ -117,6 +119,7 @@ func (s *tlsServer) connectRedis(t testing.TB, config *tls.Config) driverSession
 	} else {
 		conn, err = tls.Dial("tcp4", s.tlsAddress(), config)
 	}
+
 	require.NoError(t, err)
 	in := bufio.NewReader(conn)
 	run := func(pipeline string) error {
@@ -153,6 +156,7 @@ func skipRedisReply(in *bufio.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	n, _ := strconv.Atoi(strings.TrimSpace(line[1:])) // not every reply has a number
 	switch {
 	case line[0] == '-':

@@ -16,7 +16,8 @@ import (
 
 const (
 	// Each iteration sends tlsRound statements, of which one in tlsFailEvery fails.
-	tlsRound, tlsFailEvery = 1000, 100
+	tlsRound     = 1000
+	tlsFailEvery = 100
 	// uprobeRounds are enough for a cost that is ten times larger.
 	uprobeRounds = 5
 )
@@ -60,12 +61,14 @@ func (l *heldLab) measure(b *testing.B) {
 		}
 		return float64(lab.cost(b)-before) / float64(n)
 	}
-	plain, encrypted := l.dial(b, nil), l.dial(b, tlsConfig())
+	plain := l.dial(b, nil)
+	encrypted := l.dial(b, tlsConfig())
 	var without, inPlace []float64
 	for b.Loop() {
 		without = append(without, each(tlsRound, func() { plain.ask(l.short) }))
 		inPlace = append(inPlace, each(tlsRound, func() { encrypted.ask(l.short) }))
 	}
+
 	b.ReportMetric(median(without), "plaintext-ns")
 	b.ReportMetric(median(inPlace), "in-place-ns")
 	b.ReportMetric(median(inPlace)/median(without), "ratio")
@@ -74,7 +77,8 @@ func (l *heldLab) measure(b *testing.B) {
 
 func (l inPlaceLab) measure(b *testing.B) {
 	w := l.watch(b, l.timer)
-	plain, encrypted := l.warmSession(b, nil), l.warmSession(b, tlsConfig())
+	plain := l.warmSession(b, nil)
+	encrypted := l.warmSession(b, tlsConfig())
 	digestsBefore, errorsBefore := l.counted(b, w.ID)
 	var without, inPlace, uprobes []float64
 	for b.Loop() {
@@ -123,7 +127,8 @@ func (l inPlaceLab) counted(b *testing.B, id string) (digests, errors float64) {
 
 // round returns the cost of a statement in nanoseconds.
 func (l inPlaceLab) round(b *testing.B, session driverSession) float64 {
-	script, before := l.script(), l.cost(b)
+	script := l.script()
+	before := l.cost(b)
 	for i := 1; i <= tlsRound; i++ {
 		if i%tlsFailEvery == 0 {
 			require.Error(b, session.run(script.failing))

@@ -25,10 +25,12 @@ type uprobeNeed struct {
 
 func (n uprobeNeed) after(d *queryCoreUprobeDemand, now time.Time) uprobeNeed {
 	if d.Open > 0 || d.Requests != n.latest {
-		n.latest, n.active = d.Requests, now
+		n.latest = d.Requests
+		n.active = now
 	}
 	if now.Sub(n.active) >= uprobesLinger {
-		n.wanted, n.past = false, n.latest
+		n.wanted = false
+		n.past = n.latest
 	}
 	n.wanted = n.wanted || n.latest-n.past >= uprobesAfter
 	return n

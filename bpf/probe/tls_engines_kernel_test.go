@@ -43,11 +43,13 @@ func TestTLSOfPgBouncer(t *testing.T) {
 
 // fallback has two connections, each of which is first tried in place.
 func (l inPlaceLab) fallback(t *testing.T) {
-	script, w := l.script(), l.watch(t, l.timer)
+	script := l.script()
+	w := l.watch(t, l.timer)
 	sessions := []driverSession{l.connect(t, tlsConfig()), l.connect(t, tlsConfig())}
 	for _, session := range slices.Repeat(sessions, uprobesAfter) {
 		require.NoError(t, session.run(script.short))
 	}
+
 	require.NoError(t, l.timer.Set([]Watched{w}))
 	require.NotNil(t, l.timer.servers[w.ID].tls.probes, l.timer.servers[w.ID].tls.Detail)
 	require.Zero(t, read(t, l.timer, w.ID)[script.operation])
@@ -60,7 +62,8 @@ func (l inPlaceLab) fallback(t *testing.T) {
 func (l inPlaceLab) pausedNeighbor(t *testing.T) {
 	quiet := watchedWithTLS(t, "quiet", l.protocol, &l.Database)
 	busy := watchedWithTLS(t, "busy", l.protocol, &startPgBouncer(t).Database)
-	quiet.Reads, busy.Reads = true, true
+	quiet.Reads = true
+	busy.Reads = true
 	for range 2 { // attaching to one can use up libraryTimeout
 		require.NoError(t, l.timer.Set([]Watched{quiet, busy}))
 	}
@@ -100,7 +103,8 @@ func startPgBouncer(t testing.TB) *tlsServer {
 	require.NoError(t, err)
 	backend := tlsServerKinds(root)["PostgreSQL"](t)
 	s := &tlsServer{protocol: ProtocolPostgres}
-	s.Port, s.Cgroup = dbserver.Port(t), dbserver.Cgroup(t)
+	s.Port = dbserver.Port(t)
+	s.Cgroup = dbserver.Cgroup(t)
 	crt, key := certificateFor(t, "", "nobody")
 	settings := filepath.Join(dbserver.Dir(t), "pgbouncer.ini")
 	require.NoError(t, os.WriteFile(settings, fmt.Appendf(nil, pgBouncerSettings, backend.Port, s.Port, crt, key), 0o644))

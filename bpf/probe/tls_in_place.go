@@ -21,9 +21,11 @@ func (tr *tlsReader) readInPlace(server *watchedServer) (needsUprobes bool, err 
 			return false, err
 		}
 
-		t.need, t.library = previous.tls.need, previous.tls.library
+		t.need = previous.tls.need
+		t.library = previous.tls.library
 	}
-	t.inPlace, t.verified = true, traffic.TlsVerified > 0
+	t.inPlace = true
+	t.verified = traffic.TlsVerified > 0
 
 	t.need = t.need.after(&traffic.Demand, tr.tls.now())
 	if t.need.wanted {
@@ -41,7 +43,9 @@ func (tr *tlsReader) readInPlace(server *watchedServer) (needsUprobes bool, err 
 			return false, err
 		}
 	}
-	t.On, t.Method, t.Detail = true, TLSInPlace, t.library
+	t.On = true
+	t.Method = TLSInPlace
+	t.Detail = t.library
 	return t.need.wanted, nil
 }
 

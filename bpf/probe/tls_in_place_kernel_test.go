@@ -20,7 +20,10 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/kit/dbserver"
 )
 
-const tlsPatience, tlsPoll = 45 * time.Second, 20 * time.Millisecond
+const (
+	tlsPatience = 45 * time.Second
+	tlsPoll     = 20 * time.Millisecond
+)
 
 func TestTLSInPlace(t *testing.T) { testInPlace(t, tlsServerKinds("")) }
 
@@ -84,20 +87,24 @@ func (l inPlaceLab) observe(t require.TestingT, id string) observed {
 	require.NoError(t, err)
 	for _, op := range operations {
 		if op.Name == "auth" {
-			op.RequestBytes, op.ResponseBytes = 0, 0
+			op.RequestBytes = 0
+			op.ResponseBytes = 0
 		}
 		o.Operations[fmt.Sprint(op.Name, op.Error)] = fmt.Sprint(op.Count, op.Statements, op.Rows, op.RequestBytes, op.ResponseBytes)
 	}
+
 	codes, err := l.timer.Errors()
 	require.NoError(t, err)
 	for _, e := range codes[id] {
 		o.Errors[e.Code] = e.Count
 	}
+
 	transactions, err := l.timer.Transactions(id)
 	require.NoError(t, err)
 	for _, tx := range transactions {
 		o.Transactions[tx.Outcome] = tx.Count
 	}
+
 	o.Lost, err = l.timer.LostOf(id)
 	require.NoError(t, err)
 	return o
@@ -151,7 +158,8 @@ func (l inPlaceLab) olderConnection(t *testing.T) {
 func (l inPlaceLab) hanging(t *testing.T) {
 	script := l.script()
 	w := l.watch(t, l.timer)
-	holder, waiter := l.connect(t, nil), l.connect(t, tlsConfig())
+	holder := l.connect(t, nil)
+	waiter := l.connect(t, tlsConfig())
 	require.NoError(t, holder.run(script.lock))
 	done := make(chan error, 1)
 	go func() { done <- waiter.run(script.wait) }()
@@ -176,6 +184,7 @@ func (l inPlaceLab) hanging(t *testing.T) {
 	if l.protocol == ProtocolRedis {
 		want = counts{"write": 2, "read!": 1}
 	}
+
 	requireCounts(t, l.timer, w.ID, want)
 	operations, err := l.timer.Read(w.ID)
 	require.NoError(t, err)
@@ -200,11 +209,15 @@ func openSSLClient(t *testing.T, args ...string) func(input, output string) {
 	require.NoError(t, err)
 	defer w.Close()
 	client := exec.CommandContext(t.Context(), "openssl", append([]string{"s_client", "-brief", "-tls1_3"}, args...)...)
-	client.Stdout, client.Stderr = w, w
+	client.Stdout = w
+	client.Stderr = w
 	in, err := client.StdinPipe()
 	require.NoError(t, err)
 	require.NoError(t, client.Start())
-	t.Cleanup(func() { _, _ = client.Wait(), r.Close() }) // it is killed
+	t.Cleanup(func() {
+		_ = client.Wait()
+		_ = r.Close()
+	}) // it is killed
 	out := bufio.NewReader(r)
 	return func(input, output string) {
 		_, err := io.WriteString(in, input)
@@ -239,20 +252,26 @@ func (l inPlaceLab) keyUpdates(t *testing.T, args ...string) {
 		login := "\x85\xae\x7f\x00\x00\x00\x00\x01\x21" + strings.Repeat("\x00", 23) + "root\x00\x00" + l.plugin + "\x00\x00"
 		exchange(framedMySQL(2, login), "\x00\x00\x00\x02\x00\x00\x00")
 		// A pipeline in one record.
-		request, reply = framedMySQL(0, "\x03DO 1")+framedMySQL(0, "\x03SELECT missing"), "missing"
+		request = framedMySQL(0, "\x03DO 1") + framedMySQL(0, "\x03SELECT missing")
+		reply = "missing"
 		want = counts{"auth": 1, "call": 3, "select!": 3}
 		if l.timer.syscalls { // it parses one command of each receive
-			request, want = framedMySQL(0, "\x03SELECT missing"), counts{"auth": 1, "select!": 3}
+			request = framedMySQL(0, "\x03SELECT missing")
+			want = counts{"auth": 1, "select!": 3}
 		}
 	default:
 		exchange = openSSLClient(t, args...)
-		request, reply, want = framedRedis("SET k v"), "+OK\r\n", counts{"write": 3} // as long as a key update
+		request = framedRedis("SET k v")
+		reply = "+OK\r\n"
+		want = counts{"write": 3} // as long as a key update
 	}
+
 	exchange(request, reply)
 	for _, update := range []string{"k\n", "K\n"} {
 		exchange(update, "KEYUPDATE\n")
 		exchange(request, reply)
 	}
+
 	requireCounts(t, l.timer, w.ID, want)
 	require.Empty(t, l.observe(t, w.ID).Lost)
 }

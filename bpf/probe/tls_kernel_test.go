@@ -56,6 +56,7 @@ func TestTextInsideTLSOfPostgres(t *testing.T) {
 			if lab.timer.syscalls {
 				return // see TestTLSInSystemCallMode
 			}
+
 			t.Run("no event holds the password of a login", lab.password)
 			heard := listen(t, lab.timer)
 			t.Run("pgbench counts as without TLS", func(t *testing.T) { lab.pgbench(t, heard) })
@@ -88,6 +89,7 @@ func (l *tlsLab) refused(t *testing.T) {
 	if l.timer.syscalls && l.timer.tls.uprobesOnly {
 		why = "system call mode has no uprobes"
 	}
+
 	w := l.watched(t)
 	w.TLSText = l.timer.syscalls && l.timer.tls.uprobesOnly
 	require.NoError(t, l.timer.Set([]Watched{w, self}))
@@ -143,6 +145,7 @@ func (l *tlsLab) password(t *testing.T) {
 		require.NoError(t, err)
 		all = append(all, raw...)
 	}
+
 	require.NoError(t, events.close())
 	require.Contains(t, string(all), "a marker")
 	require.Contains(t, string(all), dbserver.PasswordUser)
@@ -184,7 +187,8 @@ func settled(t *testing.T, timer *Statements, heard *listener, id string) (opera
 	t.Helper()
 	require.Eventually(t, func() bool {
 		before := operations
-		operations, digests = read(t, timer, id), shapes(heard.digests(t, id))
+		operations = read(t, timer, id)
+		digests = shapes(heard.digests(t, id))
 		var all, told uint64
 		for _, n := range operations {
 			all += n
@@ -212,6 +216,7 @@ func (l *tlsLab) details(t *testing.T, heard *listener) {
 			require.GreaterOrEqual(t, time.Duration(op.SumNanoseconds), 30*time.Millisecond)
 		}
 	}
+
 	require.Eventually(t, func() bool {
 		login := heard.login(id)
 		return login.User == "postgres" && login.Database == "postgres"
@@ -275,7 +280,8 @@ func (l *tlsLab) detached(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, l.timer.tls.uprobesOnly, after > before, "only uprobes trap")
 
-	client := exec.CommandContext(t.Context(), "/usr/lib/postgresql/15/bin/psql", "-h", "127.0.0.1", "-p", fmt.Sprint(l.db.Port), "-U", "postgres", "-XAt", "postgres")
+	client := exec.CommandContext(t.Context(), "/usr/lib/postgresql/15/bin/psql", "-h", "127.0.0.1", "-p", fmt.Sprint(l.db.Port), "-U",
+		"postgres", "-XAt", "postgres")
 	client.Env = append(os.Environ(), "PGSSLMODE=require")
 	in, err := client.StdinPipe()
 	require.NoError(t, err)
@@ -309,6 +315,7 @@ func TestTextInsideTLSOfMariaDB(t *testing.T) {
 			if lab.timer.syscalls {
 				return // see TestTLSInSystemCallMode
 			}
+
 			heard := listen(t, lab.timer)
 			var all, texts []counts
 			for _, encryption := range []string{"false", "any"} {
@@ -322,7 +329,8 @@ func TestTextInsideTLSOfMariaDB(t *testing.T) {
 				require.True(t, got.On, got.Detail)
 				converseMySQL(t, db, encryption)
 				operations, digests := settled(t, lab.timer, heard, w.ID)
-				all, texts = append(all, operations), append(texts, digests)
+				all = append(all, operations)
+				texts = append(texts, digests)
 				requireErrors(t, lab.timer, w.ID, map[string]uint64{"1062": 1})
 				heard.hearsAll(t)
 				require.Equal(t, dbserver.MariaDBUser, heard.login(w.ID).User)
@@ -332,8 +340,11 @@ func TestTextInsideTLSOfMariaDB(t *testing.T) {
 					require.NoError(t, pool.Ping())
 					require.NoError(t, pool.Close())
 				}
-				require.Eventually(t, func() bool { return heard.logins(w.ID, dbserver.MariaDBUser) == 4 }, 45*time.Second, 20*time.Millisecond)
+
+				require.Eventually(t, func() bool { return heard.logins(w.ID, dbserver.MariaDBUser) == 4 }, 45*time.Second,
+					20*time.Millisecond)
 			}
+
 			require.Equal(t, counts{"auth": 1, "ddl": 2, "insert": 3, "insert!": 1, "prepare": 1, "select": 4}, all[0])
 			require.Equal(t, all[0], all[1])
 			require.Equal(t, texts[0], texts[1])
@@ -350,6 +361,7 @@ func TestTextInsideTLSOfRedis(t *testing.T) {
 			if timer.syscalls {
 				return // see TestTLSInSystemCallMode
 			}
+
 			heard := listen(t, timer)
 			var all, texts []counts
 			for i, connect := range [][]string{{"-p", fmt.Sprint(db.Port)}, {"-p", fmt.Sprint(db.TLSPort), "--tls", "--insecure"}} {
@@ -363,10 +375,13 @@ func TestTextInsideTLSOfRedis(t *testing.T) {
 				for _, command := range [][]string{{"SET", "k", "v"}, {"GET", "k"}, {"GET", "k"}, {"LPUSH", "k", "1"}} {
 					dbserver.Run(t, "redis-cli", slices.Concat([]string{"-h", "127.0.0.1"}, connect, command)...)
 				}
+
 				operations, digests := settled(t, timer, heard, w.ID)
-				all, texts = append(all, operations), append(texts, digests)
+				all = append(all, operations)
+				texts = append(texts, digests)
 				requireErrors(t, timer, w.ID, map[string]uint64{"WRONGTYPE": 1})
 			}
+
 			require.Equal(t, counts{"read": 2, "write": 1, "write!": 1}, all[0])
 			require.Equal(t, all[0], all[1])
 			require.Equal(t, texts[0], texts[1])
@@ -398,10 +413,12 @@ func replicates(t *testing.T, db *dbserver.Database, timer *Statements) {
 		require.NoError(t, err)
 		clients[i] = c
 	}
+
 	requireCounts(t, timer, w.ID, counts{"read": 5})
 	for _, c := range clients {
 		require.NoError(t, c.Close())
 	}
+
 	say(db, "REPLICAOF", "127.0.0.1", fmt.Sprint(primary.TLSPort))
 	defer say(db, "REPLICAOF", "NO", "ONE")
 	asked := uint64(len(clients))
@@ -413,6 +430,7 @@ func replicates(t *testing.T, db *dbserver.Database, timer *Statements) {
 	for range 20 {
 		say(primary, "INCR", "n")
 	}
+
 	time.Sleep(1500 * time.Millisecond) // it says each second how far it has come
 	requireCounts(t, timer, w.ID, counts{"read": asked, "admin": 1})
 }
@@ -440,6 +458,7 @@ func converseMySQL(t *testing.T, db *dbserver.Database, encryption string) {
 	for i := range 3 {
 		require.NoError(t, run(fmt.Sprintf("INSERT INTO tls VALUES (%d)", i)))
 	}
+
 	require.Error(t, run("INSERT INTO tls VALUES (1)"))
 	s, err := c.PrepareContext(t.Context(), "SELECT i FROM tls WHERE i = ?")
 	require.NoError(t, err)
@@ -448,6 +467,7 @@ func converseMySQL(t *testing.T, db *dbserver.Database, encryption string) {
 		require.NoError(t, err)
 		require.NoError(t, rows.Close())
 	}
+
 	require.NoError(t, s.Close())
 	require.NoError(t, run("DROP TABLE tls"))
 }

@@ -44,8 +44,10 @@ func (l inPlaceLab) whileAbsent(t *testing.T, id string, release func()) {
 
 func (l inPlaceLab) absentPages(t *testing.T) {
 	const misses = 5 // more than PENALTY_LIMIT allows for other failures
-	script, w := l.script(), l.watch(t, l.timer)
-	holder, waiter := l.connect(t, nil), l.connect(t, tlsConfig())
+	script := l.script()
+	w := l.watch(t, l.timer)
+	holder := l.connect(t, nil)
+	waiter := l.connect(t, tlsConfig())
 	var failures uint64
 	fail := func() {
 		require.Error(t, waiter.run(script.failing))
@@ -65,6 +67,7 @@ func (l inPlaceLab) absentPages(t *testing.T) {
 		})
 		require.NoError(t, waiter.run(script.unlock))
 	}
+
 	fail()
 	require.EqualValues(t, misses, read(t, l.timer, w.ID)["tls"])
 	require.Empty(t, l.observe(t, w.ID).Lost)
@@ -73,8 +76,10 @@ func (l inPlaceLab) absentPages(t *testing.T) {
 }
 
 func (l inPlaceLab) absentParse(t *testing.T) {
-	script, w := l.script(), l.watch(t, l.timer)
-	holder, waiter := l.connect(t, nil), dialPostgresTLS(t, &l.Database)
+	script := l.script()
+	w := l.watch(t, l.timer)
+	holder := l.connect(t, nil)
+	waiter := dialPostgresTLS(t, &l.Database)
 	execute := pgBind("s") + pgExecute() + pgSync()
 	waiter.postgres(pgParse("s", "SHOW port") + execute)
 	require.NoError(t, holder.run(script.lock))

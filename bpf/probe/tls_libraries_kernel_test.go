@@ -22,9 +22,12 @@ import (
 
 // The types of records, the version of TLCP, and what GCM adds to a record in it.
 const (
-	recordChangeCipher, recordHandshake, recordData = 20, 22, 23
-	versionTLCP                                     = 0x101
-	gcmNonce, gcmTag                                = 8, 16
+	recordChangeCipher = 20
+	recordHandshake    = 22
+	recordData         = 23
+	versionTLCP        = 0x101
+	gcmNonce           = 8
+	gcmTag             = 16
 )
 
 // sealer makes records with random bodies, as good as any ciphertext.
@@ -42,7 +45,10 @@ func (s sealer) record(kind byte, size int) []byte {
 
 // serverHello selects TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, after an empty session ID.
 func (s sealer) serverHello() []byte {
-	const kind, sessionID = 2, 4 + 2 + 32
+	const (
+		kind      = 2
+		sessionID = 4 + 2 + 32
+	)
 	record := s.record(recordHandshake, 900)
 	record[tlsHeaderSize] = kind
 	copy(record[tlsHeaderSize+sessionID:], "\x00\xc0\x2f")
@@ -81,7 +87,8 @@ func beforeTLS(protocol Protocol) []wire.Step {
 func TestUnreadableTLSIsTimed(t *testing.T) {
 	const requests = 12
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, random := hostileLabOf(t, timer), rand.New(rand.NewPCG(1, 2))
+		l := hostileLabOf(t, timer)
+		random := rand.New(rand.NewPCG(1, 2))
 		listen(t, timer)
 		for _, p := range conversations() {
 			for name, receive := range receivers() {
@@ -91,17 +98,22 @@ func TestUnreadableTLSIsTimed(t *testing.T) {
 						receive(s.record(recordHandshake, 200)), []wire.Step{wire.Server(s.serverHello())},
 						receive(s.record(recordChangeCipher, 1)), []wire.Step{wire.Server(s.record(recordChangeCipher, 1))})
 					handshake := len(steps)
-					shortest, least := 19, requests // as long as an alert of TLS 1.3
+					shortest := 19
+					least := requests // as long as an alert of TLS 1.3
 					if p.protocol == ProtocolMongo {
-						shortest, least = 60, requests-1 // a first reply that is not found passes for session tickets
+						shortest = 60
+						least = requests - 1 // a first reply that is not found passes for session tickets
 					}
+
 					for i := range requests + 1 { // the first is the login
 						steps = append(append(steps, receive(s.record(recordData, 40+i))...), wire.Server(s.record(recordData, shortest+i)))
 					}
+
 					for _, from := range []int{0, handshake, handshake + 1} {
 						for _, l.readsTLS = range []bool{false, true} {
 							got := l.accountOf(t, p.protocol, wire.Scenario{Steps: steps}, from)
-							what := fmt.Sprintf("%s, %s, version %x, from step %d, reading %v: %+v", p.name, name, version, from, l.readsTLS, got)
+							what := fmt.Sprintf("%s, %s, version %x, from step %d, reading %v: %+v", p.name, name, version, from,
+								l.readsTLS, got)
 							assert.GreaterOrEqual(t, got.encrypted, least, what)
 							assert.LessOrEqual(t, got.encrypted, requests+1, what)
 							assert.EqualValues(t, got.named["auth"], got.counted()-got.encrypted, what)
@@ -117,7 +129,8 @@ func TestUnreadableTLSIsTimed(t *testing.T) {
 // After a client has asked for encryption and the server has agreed, the format does not matter.
 func TestEncryptionOfAnUnknownFormatIsTimed(t *testing.T) {
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, random := hostileLabOf(t, timer), rand.New(rand.NewPCG(1, 2))
+		l := hostileLabOf(t, timer)
+		random := rand.New(rand.NewPCG(1, 2))
 		gss := []wire.Step{wire.Client(wire.PG(0, "\x04\xd2\x16\x30")), wire.Server([]byte("G"))}
 		mysql := append(beforeTLS(ProtocolMySQL), wire.Client([]byte("a hello")), wire.Server([]byte("another hello")))
 		for protocol, opening := range map[Protocol][]wire.Step{ProtocolPostgres: gss, ProtocolMySQL: mysql} {
@@ -176,11 +189,13 @@ func TestTLCPIsReadInPlace(t *testing.T) {
 		l := hostileLabOf(t, timer)
 		listen(t, timer)
 		l.readsTLS = true
-		id, s := l.watch(t, ProtocolRedis), l.openTLCP(t)
+		id := l.watch(t, ProtocolRedis)
+		s := l.openTLCP(t)
 		for range 3 {
 			s.ask(wire.RESP("SET", "k", "v"), []byte("+OK\r\n"))
 			s.ask(wire.RESP("LPUSH", "k", "v"), []byte("-WRONGTYPE Operation\r\n"))
 		}
+
 		requireCounts(t, timer, id, counts{"write": 3, "write!": 3})
 		requireErrors(t, timer, id, map[string]uint64{"WRONGTYPE": 3})
 		require.NoError(t, s.Close())
@@ -193,7 +208,8 @@ func TestARecordIsParsedWhenTheServerCloses(t *testing.T) {
 	eachFullTimer(t, func(t *testing.T, timer *Statements, heard *listener) {
 		l := hostileLabOf(t, timer)
 		w := l.watched(ProtocolMySQL)
-		w.TLSText, w.Audit = true, AuditWrite
+		w.TLSText = true
+		w.Audit = AuditWrite
 		require.NoError(t, timer.Set([]Watched{w}))
 		s := l.openTLCP(t)
 		s.ask(wire.Packet(0, "\x0e"), wire.Packet(1, mysqlOK))

@@ -32,7 +32,8 @@ func (t *tlsText) open(lib *library) (*libraryCode, error) {
 	if time.Since(t.began) > libraryTimeout {
 		return nil, errors.New("reading the files of other servers timed out: the search for libssl is retried in a few seconds")
 	}
-	code, err := safefile.Await(&t.files, libraryTimeout, "open "+lib.open, func() (*libraryCode, error) { return openLibrary(lib, "SSL_") })
+	code, err := safefile.Await(&t.files, libraryTimeout, "open "+lib.open,
+		func() (*libraryCode, error) { return openLibrary(lib, "SSL_") })
 	if err != nil {
 		return nil, fmt.Errorf("find the functions of libssl: %w", err)
 	}
@@ -73,9 +74,11 @@ func (c *libraryCode) check(lib *library) error {
 	if err != nil {
 		return err
 	}
+
 	if m.File != lib.file {
 		return errors.New("the server has since mapped a different library")
 	}
+
 	for _, f := range tlsHooks() {
 		at, ok := c.functions[f.symbol]
 		if !ok {
@@ -113,6 +116,7 @@ func findLibssl(p kernel.ProcFS, pids []int) (*library, error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // it has ended
 		}
+
 		if err != nil || found != nil {
 			return found, err
 		}

@@ -23,6 +23,7 @@ func (n *keptNames) observe(coll *ebpf.Collection, connections map[uint64]*watch
 	if n.reused == nil {
 		n.reused = map[uint32]bool{}
 	}
+
 	return eachPrepared(coll, func(k queryCorePreparedKey, v *queryCorePreparedValue) {
 		server := connections[k.Connection]
 		if server == nil || v.Text == 0 {
@@ -53,7 +54,12 @@ var recycledNames = sync.OnceValue(func() map[uint64]bool {
 
 // nameHash is name_hash of postgres/prepared.h.
 func nameHash(name string) uint64 {
-	const seed, multiplier, shift, nameSize = 0xcbf29ce484222325, 0x9e3779b97f4a7c15, 29, 64
+	const (
+		seed       = 0xcbf29ce484222325
+		multiplier = 0x9e3779b97f4a7c15
+		shift      = 29
+		nameSize   = 64
+	)
 	hash := uint64(seed)
 	for i := 0; i < nameSize; i += 8 {
 		hash = (hash ^ words(name).at(i)) * multiplier

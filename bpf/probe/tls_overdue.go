@@ -52,16 +52,19 @@ func (sa *sampler) withOverdue(scan connectionScan, servers map[uint32]*serverSa
 		err := scan(func(key uint64, c *queryCoreConnection) {
 			server := servers[c.Slot]
 			if server != nil && server.tls.held && isPendingHeld(c) && c.Started < overdue && !sa.syscalls && spent < overdueTimeout {
-				current, began := *c, time.Now()
+				current := *c
+				began := time.Now()
 				loadErr = errors.Join(loadErr, sa.loadOverdue())
 				_ = sa.parseHeld(key, &current) // as below
 				spent += time.Since(began)
 				c = &current
 			}
+
 			if c.Deferred == 0 || server == nil || c.Operation == operationAuth {
 				visit(key, c)
 				return
 			}
+
 			current := *c
 			if c.Started < overdue && server.tls.inPlace && !sa.syscalls && spent < overdueTimeout {
 				loadErr = errors.Join(loadErr, sa.loadOverdue())
@@ -87,6 +90,7 @@ func (sa *sampler) loadOverdue() error {
 	if o.coll != nil || o.failed != nil {
 		return nil
 	}
+
 	spec, err := loadQueryTLS()
 	if err == nil {
 		maps.DeleteFunc(spec.Programs, func(name string, _ *ebpf.ProgramSpec) bool {
@@ -109,6 +113,7 @@ func (sa *sampler) parseOverdue(key uint64, c *queryCoreConnection) error {
 	if err := sa.coll.Maps["tls_streams"].Lookup(&key, &stream); err != nil {
 		return err
 	}
+
 	path := sa.proc.Path(int(c.Mark.Thread), "mem")
 	// One description per server, so that a server whose memory blocks holds only one thread.
 	what := "read the memory of server " + strconv.Itoa(int(c.Slot))

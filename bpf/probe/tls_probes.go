@@ -56,11 +56,13 @@ func (u *tlsUsage) add(e *tlsEntries) error {
 	if e == nil {
 		return nil
 	}
+
 	traps, err := countTraps(e.Traps)
 	u.traps += traps
 	if u.runTime == nil {
 		u.runTime = map[string]time.Duration{}
 	}
+
 	own := map[string]time.Duration{}
 	err = errors.Join(err, kernel.RunTimes(own, tlsProgramPrefix, &ebpf.Collection{Programs: e.programs()}))
 	for name, d := range own {
@@ -125,6 +127,7 @@ func (p *tlsProbes) attach(returns *ebpf.Collection) error {
 	if err != nil {
 		return fmt.Errorf("open libssl: %w", err)
 	}
+
 	for _, f := range slices.Backward(tlsHooks()) {
 		at, ok := p.code.functions[f.symbol]
 		if !ok && f.optional {
@@ -133,6 +136,7 @@ func (p *tlsProbes) attach(returns *ebpf.Collection) error {
 		if !ok {
 			return errors.Join(fmt.Errorf("libssl has no function %s", f.symbol), p.detach())
 		}
+
 		for _, hook := range []struct {
 			program *ebpf.Program
 			attach  func(string, *ebpf.Program, *link.UprobeOptions) (link.Link, error)

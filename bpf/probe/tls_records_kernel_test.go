@@ -47,10 +47,12 @@ func TestRecordsCutAnywhereOnAnOlderConnection(t *testing.T) {
 		if protocol == ProtocolMySQL {
 			db.MariaDB(t, "CREATE PROCEDURE sbtest.p(v TEXT) DO v")
 		}
+
 		eachFullTimer(t, func(t *testing.T, timer *Statements, heard *listener) {
 			random := rand.New(rand.NewPCG(112, uint64(protocol)))
 			require.NoError(t, timer.Set(nil))
-			c, w := s.dial(t, db), watchedWithTLS(t, s.operation, protocol, db)
+			c := s.dial(t, db)
+			w := watchedWithTLS(t, s.operation, protocol, db)
 			w.Audit = AuditRead | AuditWrite
 			require.NoError(t, timer.Set([]Watched{w}))
 			for i := range requests + 1 {
@@ -63,6 +65,7 @@ func TestRecordsCutAnywhereOnAnOlderConnection(t *testing.T) {
 				c.write(rest)
 				s.finish(c)
 			}
+
 			require.NoError(t, c.conn.Close())
 			require.EventuallyWithT(t, func(c *assert.CollectT) {
 				got := read(t, timer, w.ID)

@@ -11,7 +11,8 @@ type tlsSession struct{ Address, Process uint64 }
 
 // forgetSwitched calls forgetUnseen for the servers that start or stop being read in a call of Set.
 func (tr *tlsReader) forgetSwitched(previous map[string]*watchedServer) error {
-	switched, probed := map[uint32]*watchedServer{}, map[uint32]*watchedServer{}
+	switched := map[uint32]*watchedServer{}
+	probed := map[uint32]*watchedServer{}
 	for id, server := range tr.servers {
 		old, ok := previous[id]
 		if !ok || old.slot != server.slot {
@@ -41,6 +42,7 @@ func (tr *tlsReader) forgetUnseen(servers map[uint32]*watchedServer, affected fu
 	if len(servers) == 0 {
 		return nil
 	}
+
 	connections := tr.coll.Maps["connections"]
 	named := map[uint64]*watchedServer{}
 	err := kernel.Each(connections, func(key uint64, c *queryCoreConnection) {
@@ -61,9 +63,11 @@ func (tr *tlsReader) forgetUnseen(servers map[uint32]*watchedServer, affected fu
 		err = errors.Join(err, sweepKeys(tr.coll.Maps["prepared"], stale), sweepKeys(tr.coll.Maps["spilled"], stale),
 			sweepKeys(tr.coll.Maps["cursors"], unseen))
 	}
+
 	if tr.tls.coll == nil {
 		return err
 	}
+
 	return errors.Join(err,
 		kernel.DeleteFunc(tr.coll.Maps["tls_calls"], func(_ uint64, call *queryCoreTlsCall) bool {
 			return servers[call.Slot] != nil

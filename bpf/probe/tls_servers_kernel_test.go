@@ -112,7 +112,11 @@ func options(t testing.TB, root string) dbserver.Options {
 	t.Helper()
 	port := dbserver.Port(t)
 	o := dbserver.Options{
-		Root: root, Dir: filepath.Join("/srv/test", strconv.Itoa(int(port))), Address: "127.0.0.1", Port: int(port), Cgroup: dbserver.Cgroup(t),
+		Root:    root,
+		Dir:     filepath.Join("/srv/test", strconv.Itoa(int(port))),
+		Address: "127.0.0.1",
+		Port:    int(port),
+		Cgroup:  dbserver.Cgroup(t),
 	}
 	t.Cleanup(func() { require.NoError(t, os.RemoveAll(filepath.Join("/", root, o.Dir))) })
 	return o

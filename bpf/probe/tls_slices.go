@@ -32,12 +32,16 @@ func (tr *tlsReader) sliceTLS(p *tlsProbes, budget tlsBudget) {
 			wait, ok = account.poll(cost(), time.Now())
 			p.update(func() { p.share = account.share })
 		}
+
 		// The pause is recorded first, because detaching can take longer than a tick.
 		stopped := time.Now()
 		p.update(func() { p.pauses = append(p.pauses[max(0, len(p.pauses)+1-keptPauses):], TLSPause{Since: stopped}) })
 		err := tr.pauseTLS(p)
 		pause := account.end(cost(), stopped, time.Now())
-		p.update(func() { p.share, p.failed = account.share, err })
+		p.update(func() {
+			p.share = account.share
+			p.failed = err
+		})
 		for {
 			if !p.sleep(pause) {
 				return
@@ -48,7 +52,11 @@ func (tr *tlsReader) sliceTLS(p *tlsProbes, budget tlsBudget) {
 			}
 			p.update(func() { p.failed = err })
 		}
-		p.update(func() { p.failed, p.pauses[len(p.pauses)-1].Until = nil, time.Now() })
+
+		p.update(func() {
+			p.failed = nil
+			p.pauses[len(p.pauses)-1].Until = time.Now()
+		})
 	}
 }
 
@@ -81,6 +89,7 @@ func (tr *tlsReader) resumeTLS(p *tlsProbes) error {
 	if err := p.attach(tr.tls.coll); err != nil {
 		return err
 	}
+
 	err := tr.forgetUnseen(tr.serversOf(p), dependsOnUprobes, &p.names)
 	if err == nil {
 		err = tr.setReading(p, true)
@@ -105,10 +114,12 @@ func (tr *tlsReader) setReading(p *tlsProbes, reading bool) error {
 
 // requestsOf returns the requests so far of each server that shares the probes of a target with others.
 func (tr *tlsReader) requestsOf(p *tlsProbes) map[uint32]uint64 {
-	servers, requests := tr.serversOf(p), map[uint32]uint64{}
+	servers := tr.serversOf(p)
+	requests := map[uint32]uint64{}
 	if len(servers) == 1 {
 		return nil
 	}
+
 	for slot, server := range servers {
 		operations, _ := (&counters{registry: tr.registry}).Read(server.ID) // the others are then charged more
 		for _, o := range operations {

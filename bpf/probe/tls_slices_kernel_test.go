@@ -184,7 +184,10 @@ func TestTLSSlicesResumeInTheMiddleOfPostgresConnections(t *testing.T) {
 			require.NoError(t, timer.Set([]Watched{w}))
 			pause, resume := manualSlices(t, timer, w.ID)
 
-			named, unnamed, halved, pipelined := dialPostgresTLS(t, db), dialPostgresTLS(t, db), dialPostgresTLS(t, db), dialPostgresTLS(t, db)
+			named := dialPostgresTLS(t, db)
+			unnamed := dialPostgresTLS(t, db)
+			halved := dialPostgresTLS(t, db)
+			pipelined := dialPostgresTLS(t, db)
 			named.postgres(pgParse("s", "SELECT 1 AS named") + execute("s"))
 			unnamed.postgres(pgParse("", "SELECT 1 AS unnamed") + execute(""))
 			requireCounts(t, timer, w.ID, counts{"auth": 4, "select": 2})
@@ -223,18 +226,24 @@ func TestTLSSlicesResumeInTheMiddleOfPostgresConnections(t *testing.T) {
 
 func TestTLSSlicesResumeInTheMiddleOfRedisCommands(t *testing.T) {
 	db := dbserver.Redis(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t))
-	const ping, begin, rest = "*1\r\n$4\r\nPING\r\n", "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$8\r\na ", "secret\r\n"
+	const (
+		ping  = "*1\r\n$4\r\nPING\r\n"
+		begin = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$8\r\na "
+		rest  = "secret\r\n"
+	)
 	for _, mode := range testModes(t) {
 		t.Run(string(mode), func(t *testing.T) {
 			timer := openUprobeTimer(t, mode)
 			if timer.syscalls {
 				return // TLS text is refused in this mode
 			}
+
 			heard := listen(t, timer)
 			w := watchedWithTLS(t, "redis", ProtocolRedis, db)
 			require.NoError(t, timer.Set([]Watched{w}))
 			pause, resume := manualSlices(t, timer, w.ID)
-			halved, pipelined := dialRedisTLS(t, db), dialRedisTLS(t, db)
+			halved := dialRedisTLS(t, db)
+			pipelined := dialRedisTLS(t, db)
 			require.NoError(t, halved.redis(ping))
 			require.NoError(t, pipelined.redis(ping))
 			pause()
@@ -246,6 +255,7 @@ func TestTLSSlicesResumeInTheMiddleOfRedisCommands(t *testing.T) {
 				require.NoError(t, c.redis(rest))
 				require.NoError(t, c.redis("*2\r\n$6\r\nEXISTS\r\n$1\r\nk\r\n"))
 			}
+
 			require.Eventually(t, func() bool { return read(t, timer, w.ID)["read"] == 2 }, 45*time.Second, 20*time.Millisecond)
 			settled(t, timer, heard, w.ID)
 			heard.requireNoText(t, "secret")
@@ -269,7 +279,9 @@ func TestTLSSlicesResumeInTheMiddleOfMariaDBConnections(t *testing.T) {
 			w := watchedWithTLS(t, "mariadb", ProtocolMySQL, db)
 			require.NoError(t, timer.Set([]Watched{w}))
 			pause, resume := manualSlices(t, timer, w.ID)
-			prepared, halved, pipelined := dialMariaDBTLS(t, db), dialMariaDBTLS(t, db), dialMariaDBTLS(t, db)
+			prepared := dialMariaDBTLS(t, db)
+			halved := dialMariaDBTLS(t, db)
+			pipelined := dialMariaDBTLS(t, db)
 			prepare := func(sql string) string {
 				prepared.write(framedMySQL(0, "\x16"+sql))
 				return string(unframedMySQL(t, prepared.in)[1:5])
@@ -330,7 +342,8 @@ func TestTLSSlicesLeaveOtherServersAlone(t *testing.T) {
 			var loader sync.WaitGroup
 			defer loader.Wait()
 			defer stop()
-			client, began := dialRedisTLS(t, busy), time.Now()
+			client := dialRedisTLS(t, busy)
+			began := time.Now()
 			loader.Go(func() {
 				for pace := time.Tick(10 * time.Millisecond); load.Err() == nil; <-pace {
 					if err := client.redis(exists); err != nil {

@@ -37,10 +37,12 @@ func (l inPlaceLab) olderConnections(t *testing.T) {
 	for _, session := range sessions {
 		require.NoError(t, session.run(script.short))
 	}
+
 	w := l.watch(t, l.timer)
 	for _, session := range sessions {
 		require.NoError(t, session.run(script.short))
 	}
+
 	for _, session := range sessions {
 		require.Error(t, session.run(script.failing))
 	}
@@ -51,7 +53,8 @@ func (l inPlaceLab) olderConnections(t *testing.T) {
 func (l inPlaceLab) hangingUnread(t *testing.T) {
 	script := l.script()
 	w := l.watch(t, l.timer)
-	holder, waiter := l.connect(t, nil), l.connect(t, tlsConfig())
+	holder := l.connect(t, nil)
+	waiter := l.connect(t, tlsConfig())
 	require.NoError(t, holder.run(script.lock))
 	done := make(chan error, 1)
 	go func() { done <- waiter.run(script.wait) }()

@@ -27,7 +27,8 @@ func TestLibsslIsFoundAmongMappings(t *testing.T) {
 	p := kernel.ProcFS{Root: root}
 	got, err := findLibssl(p, []int{1, 2, 3})
 	require.NoError(t, err)
-	require.Equal(t, &library{pid: 3, path: "/usr/lib/libssl.so.3", file: "fe:01 77", open: filepath.Join(root, "3/map_files/7f10b000-7f163000")}, got)
+	require.Equal(t,
+		&library{pid: 3, path: "/usr/lib/libssl.so.3", file: "fe:01 77", open: filepath.Join(root, "3/map_files/7f10b000-7f163000")}, got)
 
 	_, err = findLibssl(p, []int{1, 2})
 	require.ErrorContains(t, err, "has not loaded libssl")

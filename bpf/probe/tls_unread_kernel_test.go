@@ -37,7 +37,8 @@ func TestUnusualTLSRecords(t *testing.T) {
 
 func (l inPlaceLab) oldClient(t *testing.T) {
 	const cipher = tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA
-	script, w := l.script(), l.watch(t, l.timer)
+	script := l.script()
+	w := l.watch(t, l.timer)
 	status := func() TLSText {
 		require.NoError(t, l.timer.Set([]Watched{w}))
 		text, _ := l.timer.TLSText(w.ID)
@@ -49,7 +50,8 @@ func (l inPlaceLab) oldClient(t *testing.T) {
 		failures++
 		require.Eventually(t, func() bool { return read(t, l.timer, w.ID)[script.operation+"!"] == failures }, tlsPatience, tlsPoll)
 	}
-	modern, old := l.connect(t, tlsConfig()), l.connect(t, tlsConfig(cipher))
+	modern := l.connect(t, tlsConfig())
+	old := l.connect(t, tlsConfig(cipher))
 	isRead(modern)
 	require.Equal(t, TLSText{Method: TLSInPlace}, status())
 	for range uprobesAfter + 1 {
@@ -84,7 +86,8 @@ func (l inPlaceLab) oldClient(t *testing.T) {
 func (l inPlaceLab) middleOfStatement(t *testing.T) {
 	require.NoError(t, l.timer.Set(nil))
 	c := dialPostgresTLS(t, &l.Database)
-	filler, imitation := "the start of a value", dbserver.Message('Q', "SELECT a_secret\x00")
+	filler := "the start of a value"
+	imitation := dbserver.Message('Q', "SELECT a_secret\x00")
 	size := string(rune(len(filler + imitation)))
 	request := dbserver.Message('P', "\x00SELECT $1::bytea\x00\x00\x00") + dbserver.Message('H', "") +
 		dbserver.Message('B', "\x00\x00\x00\x01\x00\x01\x00\x01\x00\x00\x00"+size+filler+imitation+"\x00\x00") +
@@ -140,6 +143,7 @@ func (l inPlaceLab) shortReply(t *testing.T) {
 		}
 		require.NoError(t, session.close())
 	}
+
 	requireCounts(t, l.timer, w.ID, counts{"set": 1, "read": 2 * misses})
 	require.Empty(t, l.observe(t, w.ID).Lost)
 }
@@ -169,6 +173,7 @@ func (c *faultyConn) Write(data []byte) (int, error) {
 	if !c.inPieces {
 		return c.Conn.Write(data)
 	}
+
 	for i, b := range data {
 		if c.damage != 0 && i == c.damage {
 			b ^= 1
@@ -201,6 +206,7 @@ func (l inPlaceLab) damagedRecord(t *testing.T) {
 	for range 20 {
 		require.NoError(t, ask())
 	}
+
 	faulty.damage = tlsHeaderSize + strings.Index(request, "N")
 	require.ErrorContains(t, ask(), "bad record MAC")
 	require.Eventually(t, func() bool { return l.observe(t, w.ID).Lost["aborted"] == 1 }, tlsPatience, tlsPoll)

@@ -60,10 +60,14 @@ func (l *listener) tallies(t require.TestingT, id string) (map[string]digestTall
 	require.NoError(t, err)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	tallies, times := map[string]digestTally{}, map[string]TimeSplit{}
+	tallies := map[string]digestTally{}
+	times := map[string]TimeSplit{}
 	add := func(text string, n digestTally, s TimeSplit) {
-		a, b := tallies[text], times[text]
-		tallies[text] = digestTally{a.calls + n.calls, a.batched + n.batched, a.errors + n.errors, a.rows + n.rows, a.abandoned + n.abandoned}
+		a := tallies[text]
+		b := times[text]
+		tallies[text] = digestTally{
+			a.calls + n.calls, a.batched + n.batched, a.errors + n.errors, a.rows + n.rows, a.abandoned + n.abandoned,
+		}
 		times[text] = TimeSplit{b.CPU + s.CPU, b.RunQueue + s.RunQueue, b.Disk + s.Disk, b.Client + s.Client,
 			b.Asleep + s.Asleep, b.Unattributed + s.Unattributed, b.DiskReadBytes + s.DiskReadBytes, b.Queued + s.Queued}
 	}
@@ -72,6 +76,7 @@ func (l *listener) tallies(t require.TestingT, id string) (map[string]digestTall
 			add(l.textOf(d.Digest, 0), digestTally{d.Count, d.Batched, d.Errors, d.Rows, d.Abandoned}, d.Time)
 		}
 	}
+
 	for _, r := range l.records {
 		switch {
 		case r.ID != id || !r.Uncounted:
@@ -80,7 +85,12 @@ func (l *listener) tallies(t require.TestingT, id string) (map[string]digestTall
 		case r.Rest:
 			add(l.byHash[r.Hash], digestTally{}, r.Time)
 		default:
-			n := digestTally{calls: uint64(r.Calls), errors: uint64(boolean(r.Error)), rows: r.Rows, abandoned: uint64(boolean(r.Abandoned))}
+			n := digestTally{
+				calls:     uint64(r.Calls),
+				errors:    uint64(boolean(r.Error)),
+				rows:      r.Rows,
+				abandoned: uint64(boolean(r.Abandoned)),
+			}
 			add(l.byHash[r.Hash], n, r.Time)
 		}
 	}

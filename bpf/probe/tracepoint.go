@@ -113,6 +113,7 @@ func (pr *programs) openTracepoint() error {
 	if !hasSocketTracepoints() {
 		return pr.openSyscalls()
 	}
+
 	sockets := pr.openSockets()
 	if sockets == nil {
 		return nil
@@ -168,6 +169,7 @@ func (pr *programs) attachWait() {
 			errors.Join(err, mounted)}
 		return
 	}
+
 	pr.waitsUnseen = nil
 	pr.links = append(pr.links, l)
 }

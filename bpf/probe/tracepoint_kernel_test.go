@@ -87,6 +87,7 @@ func hideBTF() error {
 	if err := unix.Mount("none", "/sys/kernel/btf", "tmpfs", unix.MS_RDONLY, ""); err != nil {
 		return fmt.Errorf("mount over BTF: %w", err)
 	}
+
 	kernel.ForgetTypes()
 	if _, err := btf.LoadKernelSpec(); !errors.Is(err, btf.ErrNotSupported) {
 		return fmt.Errorf("BTF is there still: %v", err)

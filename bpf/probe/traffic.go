@@ -83,6 +83,7 @@ func (co *counters) Transactions(id string) ([]Transaction, error) {
 	if !ok {
 		return nil, fmt.Errorf("read transactions: server %q is not watched", id)
 	}
+
 	var all []Transaction
 	for number, name := range outcomeNames() {
 		key := queryCoreDigestKey{Slot: server.slot, Digest: uint32(number)}
@@ -105,6 +106,7 @@ func (co *counters) Errors() (map[string][]ErrorCount, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	co.mu.RLock()
 	defer co.mu.RUnlock()
 	counts := map[string][]ErrorCount{}
@@ -130,6 +132,7 @@ func errorCode(p Protocol, code uint64) string {
 	if code&codeNumber != 0 {
 		return strconv.FormatUint(code&^codeNumber, 10)
 	}
+
 	var b strings.Builder
 	for ; code != 0; code >>= 8 {
 		c := byte(code)
@@ -140,6 +143,7 @@ func errorCode(p Protocol, code uint64) string {
 	if p != ProtocolRedis {
 		return b.String()
 	}
+
 	for known := range strings.FieldsSeq(redisCodes) {
 		if known[:min(8, len(known))] == b.String() {
 			return known

@@ -28,7 +28,8 @@ func TestOnlyRemoteReadableConnectionsCountAsPlain(t *testing.T) {
 	} {
 		conn := queryCoreConnection{Sent: 1, Flags: c.flags, State: c.state, Operation: uint8(slices.Index(operationNames(), c.operation))}
 		if c.client != "" {
-			conn.Family, conn.Address = unix.AF_INET6, netip.MustParseAddr(c.client).As16()
+			conn.Family = unix.AF_INET6
+			conn.Address = netip.MustParseAddr(c.client).As16()
 		}
 		var got Open
 		got.addTransport(&conn)

@@ -30,18 +30,24 @@ func TestNoRequestVanishes(t *testing.T) {
 		{ProtocolMongo, wire.Msg(0, wire.D{{Name: "delete", Value: "t"}}), wire.Msg(0, wire.D{{Name: "ok", Value: 1.0}})},
 	}
 	eachTimer(t, func(t *testing.T, timer *Statements) {
-		l, random := hostileLabOf(t, timer), rand.New(rand.NewPCG(1, 2))
+		l := hostileLabOf(t, timer)
+		random := rand.New(rand.NewPCG(1, 2))
 		listen(t, timer)
 		for _, x := range exchanges {
-			id, counted := l.audit(t, x.protocol, AuditWrite), uint64(0)
+			id := l.audit(t, x.protocol, AuditWrite)
+			counted := uint64(0)
 			for range sized(25, 300) {
-				spoiled, place := insertNoise(random, x.request), random.IntN(requests)
-				before, c := l.lost(t, nil), l.open(t)
+				spoiled := insertNoise(random, x.request)
+				place := random.IntN(requests)
+				before := l.lost(t, nil)
+				c := l.open(t)
 				for _, request := range slices.Insert(slices.Repeat([][]byte{x.request}, requests-1), place, spoiled) {
 					require.NoError(t, c.Ask(request, x.reply))
 				}
+
 				require.NoError(t, c.Close())
-				lost, total := l.lost(t, before), uint64(0)
+				lost := l.lost(t, before)
+				total := uint64(0)
 				for _, n := range read(t, timer, id) {
 					total += n
 				}
@@ -51,6 +57,7 @@ func TestNoRequestVanishes(t *testing.T) {
 					require.NoError(t, timer.Set([]Watched{w}))
 					lost = l.lost(t, before)
 				}
+
 				reported := total - counted + lost["unparsed"] + lost["aborted"]
 				require.GreaterOrEqual(t, reported, uint64(requests), "request %d: %q", place, spoiled)
 				require.GreaterOrEqual(t, lost["audit"], lost["unparsed"])
@@ -77,12 +84,14 @@ func insertNoise(random *rand.Rand, request []byte) []byte {
 }
 
 func TestMessagesOfOpenGauss(t *testing.T) {
-	elapsed, update := wire.PG('K', "\x00\x00\x00\x00\x00\x00\x00\x50"), []byte(pgRun("UPDATE t SET a = 1")+pgSync())
+	elapsed := wire.PG('K', "\x00\x00\x00\x00\x00\x00\x00\x50")
+	update := []byte(pgRun("UPDATE t SET a = 1") + pgSync())
 	done := slices.Concat(wire.PG('1', ""), wire.PG('2', ""), wire.PG('C', "UPDATE 3\x00"))
 	eachTimer(t, func(t *testing.T, timer *Statements) {
 		l := hostileLabOf(t, timer)
 		for _, ready := range [][]byte{wire.PG('Z', "I"), wire.PG('Z', "I\x00")} {
-			id, before := l.watch(t, ProtocolPostgres), l.lost(t, nil)
+			id := l.watch(t, ProtocolPostgres)
+			before := l.lost(t, nil)
 			l.play(t, wire.Client(wire.PG(0, "\x00\x03\x00\x33user\x00app\x00\x00")), wire.Server(wire.PG('R', "\x00\x00\x00\x00"), ready),
 				wire.Client(wire.PG('V', "")),
 				wire.Client(slices.Concat(elapsed, update)), wire.Server(slices.Concat(done, ready)),
@@ -114,7 +123,8 @@ func TestEveryErrorOfARedisPipeline(t *testing.T) {
 		l := hostileLabOf(t, timer)
 		// The sends end in a value, in the text of an error, and in its code.
 		for cut, complete := range map[int]bool{1004: true, 30: true, 8: false} {
-			id, before := l.watch(t, ProtocolRedis), l.lost(t, nil)
+			id := l.watch(t, ProtocolRedis)
+			before := l.lost(t, nil)
 			l.play(t, pipeline, wire.Server(replies[:cut], replies[cut:]))
 			if timer.syscalls || !complete {
 				require.EqualValues(t, 1, l.lost(t, before)["replies"], "the count is a lower bound")

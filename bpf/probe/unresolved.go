@@ -47,12 +47,14 @@ func (ps *preparedTable) Clients(id string) (all []Client) {
 	if server == nil {
 		return nil
 	}
+
 	tables := newSocketTables(ps.proc)
 	// Sample reports the same error.
 	_ = kernel.Each(ps.coll.Maps["connections"], func(key uint64, c *queryCoreConnection) {
 		if c.Slot != server.slot || !hasRequests(c) || isUnreadable(c) || c.Operation == operationAuth {
 			return
 		}
+
 		client := Client{
 			Address: addrPort(c.Family, c.Address, c.Port), Thread: int(c.Mark.Thread),
 			key: key, name: preparedOn(c, key), slot: c.Slot,
@@ -89,7 +91,8 @@ func (ps *preparedTable) LastUnresolved(client Client) (Unresolved, bool) {
 
 // Resolves reports whether the kernel knows a prepared statement.
 func (ps *preparedTable) Resolves(c Client, statement uint64) bool {
-	key, value := queryCorePreparedKey{Connection: c.name, Statement: statement}, queryCorePreparedValue{}
+	key := queryCorePreparedKey{Connection: c.name, Statement: statement}
+	value := queryCorePreparedValue{}
 	return ps.coll.Maps["prepared"].Lookup(&key, &value) == nil || ps.coll.Maps["spilled"].Lookup(&key, &value) == nil
 }
 

@@ -61,7 +61,8 @@ func (s *Statements) checkText() error {
 	s.mu.RLock()
 	slot := s.servers[verifyID].slot
 	s.mu.RUnlock()
-	text, found := []byte(verifyText), false
+	text := []byte(verifyText)
+	found := false
 	want := textHash(ProtocolPostgres, 0, text, uint32(len(text)), shaped)
 	err := kernel.Each(s.coll.Maps["connections"], func(_ uint64, c *queryCoreConnection) {
 		found = found || c.Slot == slot && c.Text == want
@@ -86,6 +87,7 @@ func (s *Statements) checkVerified(took time.Duration) error {
 		return errors.New("the probe missed a test query; " +
 			"the agent must share the node's PID namespace (hostPID)")
 	}
+
 	op := ops[0]
 	if len(ops) != 1 || op.Name != "select" || op.Error || op.Count != 1 {
 		return fmt.Errorf("one query was counted as %+v", ops)
@@ -122,6 +124,7 @@ func converse(ctx context.Context, listener net.Listener, inspect func()) (time.
 			return 0, err
 		}
 	}
+
 	started := time.Now()
 	if _, err := client.Write([]byte(verifyQuery)); err != nil {
 		return 0, err
@@ -129,6 +132,7 @@ func converse(ctx context.Context, listener net.Listener, inspect func()) (time.
 	if err := answer(server.(*net.TCPConn)); err != nil {
 		return 0, err
 	}
+
 	took := time.Since(started)
 	inspect()
 	_, err = client.Read(make([]byte, len(verifyReply)))
@@ -141,6 +145,7 @@ func answer(conn *net.TCPConn) error {
 	if err != nil {
 		return err
 	}
+
 	var failed error
 	err = raw.Read(func(fd uintptr) bool {
 		_, _, failed = unix.Recvfrom(int(fd), make([]byte, 8192), 0)
@@ -149,6 +154,7 @@ func answer(conn *net.TCPConn) error {
 	if err := errors.Join(err, failed); err != nil {
 		return fmt.Errorf("receive: %w", err)
 	}
+
 	err = raw.Write(func(fd uintptr) bool {
 		failed = unix.Send(int(fd), []byte(verifyReply), 0)
 		return true

@@ -32,7 +32,8 @@ func (w *waitProbes) close() error {
 	if w.coll != nil {
 		w.coll.Close()
 	}
-	w.coll, w.links = nil, nil
+	w.coll = nil
+	w.links = nil
 	return errors.Join(errs...)
 }
 
@@ -77,6 +78,7 @@ func (pr *programs) attachWaits() error {
 	if err != nil {
 		return fmt.Errorf("read embedded object: %w", err)
 	}
+
 	programs := map[string]*ebpf.ProgramSpec{"on_signal": spec.Programs["on_signal"]}
 	for _, side := range []string{"leave", "enter"} {
 		if pr.mode != ModeFentry {
@@ -91,12 +93,14 @@ func (pr *programs) attachWaits() error {
 			programs[side+function].AttachTo = function
 		}
 	}
+
 	spec.Programs = programs
 	w := &pr.waits
 	w.coll, err = pr.loadWithSharedMaps(spec)
 	if err != nil {
 		return fmt.Errorf("load: %w", err)
 	}
+
 	// The exits come first: a wait must not be entered that is never left.
 	for _, side := range [][2]string{{"leave", "sys_exit_"}, {"enter", "sys_enter_"}} {
 		if err := pr.attachWaitSide(side[0], side[1]); err != nil {
@@ -116,6 +120,7 @@ func (pr *programs) attachWaitSide(side, event string) error {
 		}
 		return nil
 	}
+
 	for _, call := range diskCalls() {
 		if err := w.keep(link.Tracepoint("syscalls", event+call, w.coll.Programs[waitProgram(side, call)], nil)); err != nil {
 			return fmt.Errorf("attach to %s: %w", event+call, err)

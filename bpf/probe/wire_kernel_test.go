@@ -39,9 +39,11 @@ func eachTimer(t *testing.T, test func(*testing.T, *Statements)) {
 			test(t, timer)
 		})
 	}
+
 	if syscalls || !slices.Contains(testModes(t), ModeTracepoint) {
 		return
 	}
+
 	// Also where there are better tracepoints.
 	t.Run("system calls", func(t *testing.T) {
 		onOneCPU(t)
@@ -66,6 +68,7 @@ func onOneCPU(t *testing.T) {
 			one.Set(cpu)
 		}
 	}
+
 	confine := func(cpus *unix.CPUSet) {
 		// The second pass finds the threads that started during the first.
 		for range 2 {
@@ -107,6 +110,7 @@ func playAll(t *testing.T, timer *Statements) {
 			t.Run(p.name+", "+s.Name, func(t *testing.T) { playOne(t, timer, p.protocol, s) })
 		}
 	}
+
 	lost, err := timer.Lost()
 	require.NoError(t, err)
 	require.Zero(t, lost["unreadable"]+lost["connections_full"], "%v", lost)
@@ -129,9 +133,11 @@ func playOne(t *testing.T, timer *Statements, protocol Protocol, s wire.Scenario
 	if timer.syscalls && s.FallbackWant != nil {
 		s.Want = s.FallbackWant
 	}
+
 	if timer.syscalls {
 		s.Detail.Statements = cmp.Or(s.Detail.FallbackStatements, s.Detail.Statements)
 	}
+
 	requireCounts(t, timer, w.ID, counts(s.Want))
 	requireDetail(t, timer, w.ID, s, time.Since(start))
 	require.NoError(t, timer.Set(nil))
@@ -149,10 +155,12 @@ func requireDetail(t *testing.T, timer *Statements, id string, s wire.Scenario, 
 		rows += op.Rows
 		took += time.Duration(op.SumNanoseconds)
 	}
+
 	shortest := elapsed
 	for _, step := range s.Steps {
 		if step.Rest > 0 {
-			pauses, shortest = pauses+step.Rest, min(shortest, step.Rest)
+			pauses = pauses + step.Rest
+			shortest = min(shortest, step.Rest)
 		}
 	}
 	if s.Detail.Waits {
@@ -160,6 +168,7 @@ func requireDetail(t *testing.T, timer *Statements, id string, s wire.Scenario, 
 	} else if pauses > 0 {
 		require.Less(t, took, elapsed-pauses+shortest/2) // late ticks can overstate queued time
 	}
+
 	if s.Detail.Statements > 0 {
 		require.Equal(t, s.Detail.Statements, statements, "statements")
 	}
@@ -169,9 +178,11 @@ func requireDetail(t *testing.T, timer *Statements, id string, s wire.Scenario, 
 		}
 		require.Equal(t, want, rows, "rows")
 	}
+
 	if timer.syscalls && s.Detail.FallbackCodes != nil {
 		s.Detail.Codes = s.Detail.FallbackCodes
 	}
+
 	codes := map[string]uint64{}
 	for _, code := range s.Detail.Codes {
 		codes[code]++
@@ -189,6 +200,7 @@ func requireDetail(t *testing.T, timer *Statements, id string, s wire.Scenario, 
 		}
 		requireTransactions(t, timer, id, outcomes)
 	}
+
 	if s.Detail.Stream {
 		traffic, err := timer.Traffic(id)
 		require.NoError(t, err)

@@ -24,6 +24,7 @@ func spin(t testing.TB, name string, cpu int) (id uint64, dir string) {
 		write(t, dir+"/../cgroup.subtree_control", "+cpu")
 		write(t, dir+"/cgroup.subtree_control", "+cpu")
 	}
+
 	cmd := exec.Command("/bin/sh", "-c", "while :; do :; done")
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() {

@@ -51,6 +51,7 @@ func (s *Sampler) Watch(groups map[uint64]bool, cpus []int) error {
 	if err := s.setGroups(groups); err != nil {
 		return fmt.Errorf("select the cgroups to sample: %w", err)
 	}
+
 	for _, cpu := range cpus {
 		if _, running := s.timers[cpu]; running {
 			continue
@@ -71,6 +72,7 @@ func (s *Sampler) setGroups(groups map[uint64]bool) error {
 			delete(s.groups, id)
 		}
 	}
+
 	for id, watched := range groups {
 		if was, known := s.groups[id]; !known || was != watched {
 			if err := s.objects.RqGroups.Put(id, watched); err != nil {
@@ -100,10 +102,12 @@ func (s *Sampler) startTimer(cpu int) error {
 func (s *Sampler) Take() (map[Pair]time.Duration, error) {
 	var pair Pair
 	var count uint64
-	waits, entries := map[Pair]time.Duration{}, s.objects.RqSamples.Iterate()
+	waits := map[Pair]time.Duration{}
+	entries := s.objects.RqSamples.Iterate()
 	for entries.Next(&pair, &count) {
 		waits[pair] = time.Duration(count) * period
 	}
+
 	err := entries.Err()
 	for pair := range waits {
 		err = errors.Join(err, s.objects.RqSamples.Delete(&pair))

@@ -16,11 +16,13 @@ func TestRunQueueSampler(t *testing.T) { testSampler(t, "cpu.max") }
 
 // BenchmarkSampler reports the program's run time with eight watched threads in the queue. It omits the interrupt.
 func BenchmarkSampler(b *testing.B) {
-	s, groups := open(b), map[uint64]bool{}
+	s := open(b)
+	groups := map[uint64]bool{}
 	for i := range 8 {
 		id, _ := spin(b, fmt.Sprint("db", i), 0)
 		groups[id] = true
 	}
+
 	timing, err := ebpf.EnableStats(unix.BPF_STATS_RUN_TIME)
 	require.NoError(b, err)
 	defer timing.Close()
@@ -28,6 +30,7 @@ func BenchmarkSampler(b *testing.B) {
 	for b.Loop() {
 		time.Sleep(time.Second)
 	}
+
 	stats, err := s.objects.OnCpuTimer.Stats()
 	require.NoError(b, err)
 	b.ReportMetric(100*float64(stats.Runtime)/float64(stats.RunCount)/float64(period), "%CPU")

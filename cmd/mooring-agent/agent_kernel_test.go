@@ -67,8 +67,12 @@ func newNodeOn(t *testing.T, orders string) *node {
 	n.orders = dbserver.Redis(t, orders, dbserver.Port(t), dbserver.Cgroup(t))
 	n.ledger = dbserver.Redis(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t))
 	// The default backoff grows to two minutes while an agent starts.
-	retry := grpc.ConnectParams{Backoff: backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1, MaxDelay: time.Second}, MinConnectTimeout: time.Minute}
-	conn, err := grpc.NewClient("unix:"+n.agent.Socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithConnectParams(retry))
+	retry := grpc.ConnectParams{
+		Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1, MaxDelay: time.Second},
+		MinConnectTimeout: time.Minute,
+	}
+	conn, err := grpc.NewClient("unix:"+n.agent.Socket, grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithConnectParams(retry))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, conn.Close()) })
 	n.client = agentpb.NewAgentClient(conn)
@@ -167,6 +171,7 @@ func ping(db *dbserver.Database) error {
 	if err := c.SetDeadline(time.Now().Add(5 * time.Second)); err != nil {
 		return err
 	}
+
 	fmt.Fprint(c, "*1\r\n$4\r\nPING\r\n")
 	reply, err := bufio.NewReader(c).ReadString('\n')
 	if err == nil && reply != "+PONG\r\n" {
@@ -200,7 +205,10 @@ func TestAgentOnARealKernel(t *testing.T) {
 	t.Run("all probes of a stock kernel succeed", func(t *testing.T) {
 		// These have to be allowed by the operator, or take systemd, a container runtime or that the
 		// kernel's own balancing of memory is switched off.
-		missing := []string{"custom-command", "audit", "service-stop", "node-isolate", "node-restart", "node-restart-no-sync", "node-power-off", "runtime", "numa-balancing"}
+		missing := []string{
+			"custom-command", "audit", "service-stop", "node-isolate", "node-restart", "node-restart-no-sync", "node-power-off", "runtime",
+			"numa-balancing",
+		}
 		for _, c := range n.status().GetCapabilities() {
 			require.Equal(t, !slices.Contains(missing, c.GetName()), c.GetOk(), "%s: %s", c.GetName(), c.GetDetail())
 		}
@@ -220,7 +228,8 @@ func TestAgentOnARealKernel(t *testing.T) {
 		n.start()
 	})
 	t.Run("the same fault asked for twice is one fault", func(t *testing.T) {
-		first, second := n.freeze("f-twice", time.Minute), n.freeze("f-twice", time.Minute)
+		first := n.freeze("f-twice", time.Minute)
+		second := n.freeze("f-twice", time.Minute)
 		require.Equal(t, first.GetStarted().AsTime(), second.GetStarted().AsTime())
 		r, err := n.apply(&agentpb.ApplyRequest{Uid: "f-twice", Withdraw: true})
 		require.NoError(t, err)
@@ -295,20 +304,50 @@ func (n *node) badRequests(t *testing.T) {
 			Fault: &agentpb.FaultSpec{Kind: kind, Duration: durationpb.New(d)},
 		}}
 	}
-	seven, tooMuch, tooLittle := int32(7), int64(1)<<50, int64(4096)
+	seven := int32(7)
+	tooMuch := int64(1) << 50
+	tooLittle := int64(4096)
 	for name, c := range map[string]struct {
 		request *agentpb.ApplyRequest
 		code    codes.Code
 		says    string
 	}{
-		"no such node":       {&agentpb.ApplyRequest{Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{Node: &seven}}}, codes.FailedPrecondition, "NUMA node 7"},
-		"no such instance":   {&agentpb.ApplyRequest{Instance: "ghost", Desired: &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{}}}, codes.InvalidArgument, "ghost"},
-		"beyond the machine": {&agentpb.ApplyRequest{Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: &tooMuch}}}, codes.OutOfRange, "more than this machine has"},
-		"below use":          {&agentpb.ApplyRequest{Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: &tooLittle}}}, codes.FailedPrecondition, "--force"},
-		"no duration":        {fault(0, "freeze"), codes.InvalidArgument, "duration"},
-		"negative duration":  {fault(-time.Second, "freeze"), codes.InvalidArgument, "duration"},
-		"unknown fault":      {fault(time.Second, "meteor"), codes.InvalidArgument, "meteor"},
-		"only loopback":      {&agentpb.ApplyRequest{Uid: "bad", Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Fault{Fault: &agentpb.FaultSpec{Kind: "net-loss", Params: map[string]string{"percent": "100"}, Duration: durationpb.New(time.Second)}}}, codes.FailedPrecondition, "no network interface"},
+		"no such node": {
+			&agentpb.ApplyRequest{
+				Instance: id(n.orders),
+				Desired:  &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{Node: &seven}},
+			}, codes.FailedPrecondition, "NUMA node 7",
+		},
+		"no such instance": {
+			&agentpb.ApplyRequest{Instance: "ghost", Desired: &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{}}},
+			codes.InvalidArgument, "ghost",
+		},
+		"beyond the machine": {
+			&agentpb.ApplyRequest{Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: &tooMuch}}},
+			codes.OutOfRange, "more than this machine has",
+		},
+		"below use": {
+			&agentpb.ApplyRequest{
+				Instance: id(n.orders),
+				Desired:  &agentpb.ApplyRequest_Size{Size: &agentpb.Size{MemoryBytes: &tooLittle}},
+			}, codes.FailedPrecondition, "--force",
+		},
+		"no duration":       {fault(0, "freeze"), codes.InvalidArgument, "duration"},
+		"negative duration": {fault(-time.Second, "freeze"), codes.InvalidArgument, "duration"},
+		"unknown fault":     {fault(time.Second, "meteor"), codes.InvalidArgument, "meteor"},
+		"only loopback": {
+			&agentpb.ApplyRequest{
+				Uid:      "bad",
+				Instance: id(n.orders),
+				Desired: &agentpb.ApplyRequest_Fault{
+					Fault: &agentpb.FaultSpec{
+						Kind:     "net-loss",
+						Params:   map[string]string{"percent": "100"},
+						Duration: durationpb.New(time.Second),
+					},
+				},
+			}, codes.FailedPrecondition, "no network interface",
+		},
 		"nothing asked":      {&agentpb.ApplyRequest{Instance: id(n.orders)}, codes.InvalidArgument, "contains no placement"},
 		"unknown withdrawal": {&agentpb.ApplyRequest{Uid: "ghost", Withdraw: true}, codes.InvalidArgument, "ghost"},
 	} {
@@ -337,6 +376,7 @@ func (n *node) resizes(t *testing.T) {
 		require.Equal(t, fmt.Sprint(size.memory), now[filepath.Join(n.orders.Cgroup, "memory.max")])
 		require.NoError(t, ping(n.orders))
 	}
+
 	now := n.controls()
 	for _, f := range []string{"cpu.max", "memory.max"} {
 		path := filepath.Join(n.ledger.Cgroup, f)
@@ -346,7 +386,10 @@ func (n *node) resizes(t *testing.T) {
 
 func (n *node) pins(t *testing.T) {
 	one := int32(1)
-	_, err := n.apply(&agentpb.ApplyRequest{Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{Node: &one}}})
+	_, err := n.apply(&agentpb.ApplyRequest{
+		Instance: id(n.orders),
+		Desired:  &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{Node: &one}},
+	})
 	require.NoError(t, err)
 	require.Equal(t, "1", n.controls()[filepath.Join(n.orders.Cgroup, "cpuset.mems")])
 	require.Eventually(t, func() bool {
@@ -357,7 +400,10 @@ func (n *node) pins(t *testing.T) {
 		}
 		return false
 	}, 45*time.Second, 200*time.Millisecond)
-	r, err := n.apply(&agentpb.ApplyRequest{Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{AllNodes: true}}})
+	r, err := n.apply(&agentpb.ApplyRequest{
+		Instance: id(n.orders),
+		Desired:  &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{AllNodes: true}},
+	})
 	require.NoError(t, err)
 	require.Equal(t, "0-1", r.GetResources().GetMemoryNodes())
 }

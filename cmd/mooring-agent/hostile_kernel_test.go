@@ -38,7 +38,8 @@ type victim struct {
 // get what is no conversation. Package probe has each case by itself, and larger.
 func TestHostileClientsOfARunningAgent(t *testing.T) {
 	n := newNode(t)
-	metrics, records := fmt.Sprintf("127.0.0.1:%d", dbserver.Port(t)), filepath.Join(n.dir, "records")
+	metrics := fmt.Sprintf("127.0.0.1:%d", dbserver.Port(t))
+	records := filepath.Join(n.dir, "records")
 	n.agent.Args = []string{"--metrics", metrics, "--audit", "all,session", "--records", records}
 	n.start()
 	pg := dbserver.Postgres(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t))
@@ -65,9 +66,12 @@ func TestHostileClientsOfARunningAgent(t *testing.T) {
 		for _, pid := range dbserver.PIDs(t, v.db.Cgroup) {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended with another
 		}
-		require.Eventually(t, func() bool { return n.status().GetProbe().GetLost()["aborted"] > aborted }, time.Minute, 100*time.Millisecond,
+
+		require.Eventually(t, func() bool { return n.status().GetProbe().GetLost()["aborted"] > aborted }, time.Minute,
+			100*time.Millisecond,
 			"a server that is killed in mid-reply")
 	}
+
 	require.NoError(t, ping(n.ledger))
 	shown := awaitMetric(t, metrics, `db_server_operation_duration_seconds_count\{[^}]*"ping"[^}]*instance="`+id(n.ledger)+`"[^}]*\} 1\n`)
 	require.Less(t, resident(t, n.agent.PID())-before, 32<<20)
@@ -115,7 +119,8 @@ func (v *victim) pester(t *testing.T) {
 		_, _ = io.Copy(io.Discard, c)
 		require.NoError(t, c.Close())
 	}
-	r, good := rand.NewChaCha8([32]byte{}), v.statement(secret+secret)
+	r := rand.NewChaCha8([32]byte{})
+	good := v.statement(secret + secret)
 	for at := 1; at < len(good); at += 5 {
 		say(v.dial(t), good[:at])
 		noise := make([]byte, 600)
@@ -124,6 +129,7 @@ func (v *victim) pester(t *testing.T) {
 		say(v.dial(t), noise)
 		say(v.connect(t), noise)
 	}
+
 	say(v.dial(t), good)
 	say(v.dial(t), v.statement(strings.Repeat(secret, 300_000)))
 	say(v.connect(t), v.refused)

@@ -29,13 +29,19 @@ func (n *node) leased(uid string, lease time.Duration, end time.Time, during tim
 	var f *agentpb.Fault
 	for begun := time.Now(); ; {
 		r, err := n.apply(&agentpb.ApplyRequest{Uid: uid, Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Fault{
-			Fault: &agentpb.FaultSpec{Kind: "freeze", Duration: durationpb.New(time.Until(end)), NotAfter: timestamppb.New(end), Lease: durationpb.New(lease)},
+			Fault: &agentpb.FaultSpec{
+				Kind:     "freeze",
+				Duration: durationpb.New(time.Until(end)),
+				NotAfter: timestamppb.New(end),
+				Lease:    durationpb.New(lease),
+			},
 		}})
 		require.NoError(n.t, err)
 		f = r.GetFault()
 		if time.Since(begun) >= during {
 			return f
 		}
+
 		require.Equal(n.t, "active", f.GetPhase())
 		require.True(n.t, frozen(n.orders))
 		time.Sleep(time.Second)
@@ -150,6 +156,7 @@ func TestAKeeperSurvivesTheAgentsContainer(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, "-500\n", string(score), "whoever ends faults is spared when memory runs out")
 	}
+
 	require.NoError(t, os.Remove(n.agent.Program))
 	require.Error(t, n.end(syscall.SIGKILL))
 	require.NoError(t, os.Remove(container), "nothing holds the cgroup")

@@ -40,7 +40,8 @@ func lowered(t *testing.T, db *dbserver.Database) map[string]string {
 
 // limits lowers each limit of orders and has it put back.
 func (n *node) limits(t *testing.T) {
-	before, neighbour := lowered(t, n.orders), lowered(t, n.ledger)
+	before := lowered(t, n.orders)
+	neighbour := lowered(t, n.ledger)
 	for kind, c := range map[string]struct {
 		file   string
 		params map[string]string

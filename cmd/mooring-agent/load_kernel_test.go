@@ -31,7 +31,8 @@ func TestALoadLivesAndDiesWithItsAgent(t *testing.T) {
 	n.agent.Args = []string{noProbe}
 	require.NoError(t, os.WriteFile(filepath.Join(n.orders.Cgroup, "cpu.max"), []byte("100000 100000"), 0))
 	n.start()
-	alone, neighbour := dbserver.PIDs(t, n.orders.Cgroup), dbserver.PIDs(t, n.ledger.Cgroup)
+	alone := dbserver.PIDs(t, n.orders.Cgroup)
+	neighbour := dbserver.PIDs(t, n.ledger.Cgroup)
 	guests := func() int { return len(dbserver.PIDs(t, n.orders.Cgroup)) - len(alone) }
 
 	begun := time.Now()

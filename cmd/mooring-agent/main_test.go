@@ -49,6 +49,7 @@ func TestProbesAreAnsweredWhileThePortIsFlooded(t *testing.T) {
 		defer c.Close()
 		flood = append(flood, c)
 	}
+
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+l.Addr().String()+"/healthz", nil)
 	require.NoError(t, err)
 	answer, err := http.DefaultClient.Do(r)

@@ -44,7 +44,11 @@ func serveHTTP(ctx context.Context, l net.Listener, e *exporter.Exporter, guard 
 	// Every pod can reach this port. The limits keep slow or idle clients from exhausting connections
 	// and memory.
 	srv := &http.Server{
-		Handler: e.Handler(), ReadHeaderTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
+		Handler:           e.Handler(),
+		ReadHeaderTimeout: 10 * time.Second,
+		WriteTimeout:      time.Minute,
+		IdleTimeout:       2 * time.Minute,
+		MaxHeaderBytes:    16 << 10,
 	}
 	l = transport.NewLimitedListener(l, maxClients)
 	if guard != nil {

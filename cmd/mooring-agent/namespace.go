@@ -33,6 +33,7 @@ func joinHostCgroups(args []string) error {
 	if err != nil {
 		return fmt.Errorf("read the host's cgroup namespace: %w", err)
 	}
+
 	ours, err := os.Readlink("/proc/self/ns/cgroup")
 	if err != nil {
 		return fmt.Errorf("read the agent's cgroup namespace: %w", err)
@@ -43,6 +44,7 @@ func joinHostCgroups(args []string) error {
 	if slices.Contains(os.Environ(), joined) {
 		return fmt.Errorf("failed to enter the host's cgroup namespace %s: the agent is still in %s", theirs, ours)
 	}
+
 	ns, err := os.Open(host)
 	if err != nil {
 		return fmt.Errorf("open the host's cgroup namespace: %w", err)
@@ -52,6 +54,7 @@ func joinHostCgroups(args []string) error {
 	if err := unix.Setns(int(ns.Fd()), unix.CLONE_NEWCGROUP); err != nil {
 		return fmt.Errorf("enter the host's cgroup namespace (run the container privileged, or with CAP_SYS_ADMIN): %w", err)
 	}
+
 	if err := unix.Exec("/proc/self/exe", os.Args, append(os.Environ(), joined)); err != nil {
 		return fmt.Errorf("restart in the host's cgroup namespace: %w", err)
 	}

@@ -29,7 +29,8 @@ var (
 // The cases continue after a wrong decision, to show whether the kernel kills the server.
 func TestPinsNeverKill(t *testing.T) {
 	n := newNode(t)
-	n.agent.Program, n.agent.Args = *pinAgent, []string{noProbe}
+	n.agent.Program = *pinAgent
+	n.agent.Args = []string{noProbe}
 	n.start()
 
 	t.Run("too few huge pages", func(t *testing.T) {

@@ -37,7 +37,10 @@ func TestAPinOutlivesItsAgent(t *testing.T) {
 	n := newNode(t)
 	n.start()
 	pin := func(node int32) error {
-		_, err := n.apply(&agentpb.ApplyRequest{Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{Node: &node}}})
+		_, err := n.apply(&agentpb.ApplyRequest{
+			Instance: id(n.orders),
+			Desired:  &agentpb.ApplyRequest_Placement{Placement: &agentpb.Placement{Node: &node}},
+		})
 		return err
 	}
 	require.NoError(t, pin(0))

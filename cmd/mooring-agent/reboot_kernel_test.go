@@ -24,7 +24,11 @@ const kept = "/scratch/kept"
 // go. It does not return.
 func (n *node) takeDown(uid, kind string, d time.Duration, params map[string]string) {
 	n.t.Helper()
-	r := &agentpb.ApplyRequest{Uid: uid, Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Fault{Fault: &agentpb.FaultSpec{Kind: kind, Params: params, Duration: durationpb.New(d)}}}
+	r := &agentpb.ApplyRequest{
+		Uid:      uid,
+		Instance: id(n.orders),
+		Desired:  &agentpb.ApplyRequest_Fault{Fault: &agentpb.FaultSpec{Kind: kind, Params: params, Duration: durationpb.New(d)}},
+	}
 	_, err := n.apply(r)
 	require.ErrorContains(n.t, err, "run it as a ChaosExperiment", "nobody on the node can ask for it")
 	r.Epoch = 1
@@ -37,6 +41,7 @@ func (n *node) takeDown(uid, kind string, d time.Duration, params map[string]str
 		require.NoError(n.t, err)
 		require.NotEmpty(n.t, strings.TrimSpace(string(b)), "the alarm is set before")
 	}
+
 	time.Sleep(time.Minute)
 	n.t.Fatalf("the machine is still up\n%s", n.log())
 }
@@ -76,10 +81,12 @@ func TestTheNodeGoesDown(t *testing.T) {
 		writeUnflushed(t, "with-sync")
 		n.takeDown("node-restart", "node-restart", 10*time.Minute, nil)
 	}
+
 	wentDown := func(uid string) {
 		f := n.fault(uid)
 		require.NotNil(t, f, "it is on record")
-		require.Equal(t, []any{"ended", "node started", uint64(1), true}, []any{f.GetPhase(), f.GetReason(), f.GetHits(), f.GetVerified()}, f.GetError())
+		require.Equal(t, []any{"ended", "node started", uint64(1), true}, []any{f.GetPhase(), f.GetReason(), f.GetHits(), f.GetVerified()},
+			f.GetError())
 		require.Empty(t, f.GetResidue())
 	}
 	wentDown("node-restart")
@@ -88,6 +95,7 @@ func TestTheNodeGoesDown(t *testing.T) {
 		writeUnflushed(t, "without-sync")
 		n.takeDown("no-sync", "node-restart", 10*time.Minute, map[string]string{"sync": "false", "accept": "damage"})
 	}
+
 	wentDown("no-sync")
 	requireContent(t, "without-sync", "old")
 	if n.fault("node-power-off") == nil {

@@ -27,7 +27,10 @@ func TestCPUIsTakenAwayInStepsAndGivenBack(t *testing.T) {
 		t.Logf("resize --cpu %s: %v\n%s", cpu, err, out)
 		return string(out), err
 	}
-	_, err := n.apply(&agentpb.ApplyRequest{Instance: id(n.orders), Desired: &agentpb.ApplyRequest_Size{Size: &agentpb.Size{CpuMillicores: new(int64(1900))}}})
+	_, err := n.apply(&agentpb.ApplyRequest{
+		Instance: id(n.orders),
+		Desired:  &agentpb.ApplyRequest_Size{Size: &agentpb.Size{CpuMillicores: new(int64(1900))}},
+	})
 	require.NoError(t, err)
 	// The first step is over ten seconds after the agent has found the server.
 	require.Eventually(t, func() bool { return n.status().GetInstances()[0].GetLoad() != nil }, time.Minute, time.Second)

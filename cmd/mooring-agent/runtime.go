@@ -35,6 +35,7 @@ func tuneRuntime(ctx context.Context, cgroupRoot string, log *slog.Logger) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
+
 	for {
 		limit, err := cgroup.OwnMemoryLimit(cgroupRoot)
 		if err != nil {

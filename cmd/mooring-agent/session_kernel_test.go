@@ -34,7 +34,8 @@ func TestAFaultLogsInAsTheActiveProbe(t *testing.T) {
 	}
 	sessions := func(db *dbserver.Database) int { return strings.Count(ask(db, "CLIENT", "LIST"), "user=mooring") }
 	logins := filepath.Join(t.TempDir(), "logins")
-	require.NoError(t, os.WriteFile(logins, fmt.Appendf(nil, `{%q: {"username": "mooring", "password": %q, "read": "1s"}}`, id(n.orders), password), 0o600))
+	require.NoError(t, os.WriteFile(logins,
+		fmt.Appendf(nil, `{%q: {"username": "mooring", "password": %q, "read": "1s"}}`, id(n.orders), password), 0o600))
 	n.agent.Args = []string{noProbe, "--probe-logins", logins}
 	n.start()
 

@@ -72,6 +72,7 @@ func root(stderr io.Writer) *cobra.Command {
 	if err != nil {
 		host = "mooring-controller"
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&s.Namespace, "namespace", "mooring-system", "namespace of the controller, its Lease and the agents")
 	f.StringVar(&s.Identity, "identity", host, "unique name of this controller in the Lease")
@@ -79,25 +80,32 @@ func root(stderr io.Writer) *cobra.Command {
 	f.StringVar(&s.AgentSelector, "agent-selector", "app.kubernetes.io/name=mooring-agent", "label selector of the agents' pods")
 	f.IntVar(&s.AgentPort, "agent-port", 9751, "TCP port on which the agents listen for the controller")
 	f.StringVar(&s.AgentName, "agent-name", "mooring-agent", "DNS name that an agent's certificate must contain")
-	f.StringVar(&s.TLSDir, "tls-dir", "/etc/mooring/tls", "directory with tls.crt, tls.key and ca.crt; the files are reloaded when they change")
+	f.StringVar(&s.TLSDir, "tls-dir", "/etc/mooring/tls",
+		"directory with tls.crt, tls.key and ca.crt; the files are reloaded when they change")
 	f.BoolVar(&s.RequireVerified, "require-verified", true,
 		"require accept: Damage for a harmful experiment unless its engine and operator are verified to recover")
-	f.BoolVar(&s.NodeTopologies, "node-topologies", false, "publish the free resources of NUMA nodes as NodeResourceTopologies for the NodeResourceTopologyMatch scheduler plugin; requires their CRD")
+	f.BoolVar(&s.NodeTopologies, "node-topologies", false,
+		"publish the free resources of NUMA nodes as NodeResourceTopologies for the NodeResourceTopologyMatch scheduler plugin; requires their CRD")
 	f.StringVar(&s.metrics, "metrics", ":9752", "TCP address of /metrics, /healthz and /readyz")
 	f.StringVar(&s.metricsTLS, "metrics-tls-dir", "", metricsauth.Usage)
 	f.StringVar(&s.page, "page", "", "TCP address of the web UI, such as 127.0.0.1:9753 for kubectl port-forward; disabled by default")
-	f.StringVar(&s.pageTLS, "page-tls-dir", "", "directory with tls.crt and tls.key for the web UI; required unless --page is a loopback address")
-	f.StringVar(&s.webhook, "webhook", "", "TCP address of the admission webhook that validates experiments, resizes and policies, such as :9754; requires deploy/components/webhook; disabled by default")
+	f.StringVar(&s.pageTLS, "page-tls-dir", "",
+		"directory with tls.crt and tls.key for the web UI; required unless --page is a loopback address")
+	f.StringVar(&s.webhook, "webhook", "",
+		"TCP address of the admission webhook that validates experiments, resizes and policies, such as :9754; requires deploy/components/webhook; disabled by default")
 	f.StringVar(&s.admission, "admission", "", "TCP address of the webhook that enforces validation rules and permissions, such as :9756; "+
 		"required before Kubernetes 1.30, with deploy/components/before-1.30/controller")
 	f.StringVar(&s.users, "record-users", "", "TCP address of the webhook that records who changes Mooring resources, such as :9757; "+
 		"requires the webhook of deploy/base/controller/users.yaml")
-	f.StringVar(&s.extender, "extender", "", "TCP address of the scheduler extender that keeps new databases off nodes above the blue threshold of a NodePool, such as :9755; requires deploy/components/extender; disabled by default")
-	f.StringVar(&s.extenderTLS, "extender-tls-dir", "", "directory with tls.crt and tls.key for the extender, and the ca.crt that signed the scheduler's client certificate")
+	f.StringVar(&s.extender, "extender", "",
+		"TCP address of the scheduler extender that keeps new databases off nodes above the blue threshold of a NodePool, such as :9755; requires deploy/components/extender; disabled by default")
+	f.StringVar(&s.extenderTLS, "extender-tls-dir", "",
+		"directory with tls.crt and tls.key for the extender, and the ca.crt that signed the scheduler's client certificate")
 	f.StringVar(&s.Prometheus.URL, "prometheus", "", "URL of the Prometheus server for experiments that use spec.metrics; none by default")
 	f.StringVar(&s.Prometheus.TokenFile, "prometheus-token-file", "", "file with a bearer token for Prometheus; read for each request")
 	f.StringVar(&s.Prometheus.CAFile, "prometheus-ca-file", "", "file with the CA certificates for Prometheus (default: the system's)")
-	f.StringVar(&s.Reports, "reports", "", "also archive reports to a directory such as /reports, or to s3://BUCKET/PREFIX?endpoint=HOST:PORT&region=R&insecure=true; for S3, only the bucket is required, and credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; disabled by default")
+	f.StringVar(&s.Reports, "reports", "",
+		"also archive reports to a directory such as /reports, or to s3://BUCKET/PREFIX?endpoint=HOST:PORT&region=R&insecure=true; for S3, only the bucket is required, and credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; disabled by default")
 	f.StringVar(&s.kubeconfig, "kubeconfig", "", "path to a kubeconfig file (default: in-cluster configuration)")
 	f.BoolVar(&s.logJSON, "log-json", false, "write logs as JSON lines")
 	cmd.CompletionOptions.DisableDefaultCmd = true
@@ -112,7 +120,8 @@ func start(ctx context.Context, s settings, log *slog.Logger) error {
 	if err != nil {
 		return startup.Failure(err)
 	}
-	s.Config, s.Log = config, log
+	s.Config = config
+	s.Log = log
 	if s.page != "" {
 		s.Page, err = daemon.ListenPage(s.page, s.pageTLS)
 		if err != nil {
@@ -183,6 +192,7 @@ func kubeConfig(path string) (*rest.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find the API server: %w; outside a cluster, pass --kubeconfig", err)
 	}
+
 	config.UserAgent = "mooring-controller/" + version
 	return config, nil
 }

@@ -25,6 +25,7 @@ func TestReferenceDocs(t *testing.T) {
 	if *update {
 		require.NoError(t, os.WriteFile(path, []byte(want), 0o644))
 	}
+
 	have, err := os.ReadFile(path)
 	require.NoError(t, err)
 	require.Equal(t, want, string(have), "%s is stale: run make generate", path)

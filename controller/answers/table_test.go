@@ -36,7 +36,6 @@ func answerNothing[Request, Reply any](t *Table, kind query.Kind[Request, Reply]
 
 	return func(ctx context.Context, namespace string) error {
 		_, err := kind.Ask(ctx, t, namespace, *new(Request))
-
 		return err
 	}
 }

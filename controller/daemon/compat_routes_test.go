@@ -38,12 +38,15 @@ func TestCompatRoutes(t *testing.T) {
 	var facts []string
 	for _, source := range append(sources, components...) {
 		for _, m := range route.FindAllStringSubmatch(string(contract.Read(t, ".", source)), -1) {
-			pattern, method, path := m[1], m[2], m[3]
+			pattern := m[1]
+			method := m[2]
+			path := m[3]
 			for flag, handler := range handlers {
 				if compatPattern(handler, httptest.NewRequest(method, path, nil)) == pattern {
 					facts = append(facts, flag+" "+pattern)
 				}
 			}
+
 			request, err := http.NewRequestWithContext(t.Context(), method, "http://"+listener.Addr().String()+path, nil)
 			require.NoError(t, err)
 			reply, err := http.DefaultClient.Do(request)

@@ -125,7 +125,10 @@ func New(o Options) (*Controller, error) {
 		return nil, fmt.Errorf("agent selector %q: %w", o.AgentSelector, err)
 	}
 	var errs []error
-	for _, f := range []struct{ name, value string }{{"namespace", o.Namespace}, {"identity", o.Identity}, {"agent selector", o.AgentSelector}, {"agent name", o.AgentName}, {"TLS directory", o.TLSDir}} {
+	for _, f := range []struct{ name, value string }{
+		{"namespace", o.Namespace}, {"identity", o.Identity}, {"agent selector", o.AgentSelector}, {"agent name", o.AgentName},
+		{"TLS directory", o.TLSDir},
+	} {
 		if f.value == "" {
 			errs = append(errs, fmt.Errorf("the %s is empty", f.name))
 		}
@@ -137,7 +140,8 @@ func New(o Options) (*Controller, error) {
 		return nil, err
 	}
 	o.Config = rest.CopyConfig(o.Config)
-	o.Config.QPS, o.Config.Burst = 50, 100
+	o.Config.QPS = 50
+	o.Config.Burst = 100
 	c := &Controller{opts: o, log: o.Log, registry: prometheus.NewRegistry(), unreadable: make(chan struct{}, 1)}
 	c.wait("the API server")
 	c.queues = wiring.NewQueues()
@@ -188,7 +192,8 @@ func New(o Options) (*Controller, error) {
 	c.r = wiring.New(d)
 	c.answers = c.newAnswers()
 	c.source = wiring.NewSource(c.r, c.queues)
-	c.r.Liveness.Nodes, c.r.Liveness.Changed = c.fleet, c.source.Verdict
+	c.r.Liveness.Nodes = c.fleet
+	c.r.Liveness.Changed = c.source.Verdict
 	c.registry.MustRegister(wiring.NewGauges(c.cached, c.queues.Len, c.fleet.Count, c.fleet.Without, c.fleet.CertificateExpires))
 	c.registry.MustRegister(wiring.StateDisks(c.fleet.FailingStateDisks))
 	return c, nil
@@ -246,6 +251,7 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 			}
 		})
 	}
+
 	if c.opts.Webhook != nil {
 		wg.Go(func() {
 			if err := c.r.ServeWebhook(ctx, c.opts.Webhook); err != nil {
@@ -263,6 +269,7 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 			}
 		})
 	}
+
 	if c.opts.Users != nil {
 		wg.Go(func() {
 			if err := c.r.ServeUsers(ctx, c.opts.Users); err != nil {
@@ -278,21 +285,26 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 			}
 		})
 	}
+
 	if !c.awaitKinds(ctx) {
 		return exitError(ctx)
 	}
+
 	server := c.awaitVersion(ctx)
 	if server == nil {
 		return exitError(ctx)
 	}
+
 	cl, err := c.newCluster(ctx, server)
 	if err != nil {
 		return err
 	}
+
 	wg.Go(func() { c.repairLoop(ctx) })
 	if !c.subscribe(ctx, cl) {
 		return exitError(ctx)
 	}
+
 	wg.Go(func() {
 		if err := cl.Start(ctx); err != nil {
 			cancel(fmt.Errorf("watch the API server: %w", err))
@@ -301,6 +313,7 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 	if !c.awaitCache(ctx, cl) {
 		return exitError(ctx)
 	}
+
 	c.wait("")
 	wg.Go(func() { crds.NewChecker(c.r.Kube.Live, c.registry, c.log).Run(ctx) })
 	c.log.Info("controller ready", "component", "controller", "identity", c.opts.Identity, "namespace", c.opts.Namespace)
@@ -308,6 +321,7 @@ func (c *Controller) Run(ctx context.Context, l net.Listener) error {
 	if err := c.electUntil(ctx, shutdown); err != nil {
 		return err
 	}
+
 	cancel(context.Cause(shutdown))
 	return exitError(ctx)
 }
@@ -330,12 +344,14 @@ func exitError(ctx context.Context) error {
 
 // newCluster creates the cache and the client.
 func (c *Controller) newCluster(ctx context.Context, server *version.Version) (cluster.Cluster, error) {
-	config, before119 := rest.CopyConfig(c.opts.Config), server.LessThan(version.MajorMinor(1, 19))
+	config := rest.CopyConfig(c.opts.Config)
+	before119 := server.LessThan(version.MajorMinor(1, 19))
 	if c.r.Enforcer != nil {
 		config.Wrap(c.r.Enforcer.Transport)
 	}
 	cl, err := cluster.New(config, func(o *cluster.Options) {
-		o.Scheme, o.Cache = wiring.NewScheme(), wiring.CacheOptions()
+		o.Scheme = wiring.NewScheme()
+		o.Cache = wiring.CacheOptions()
 		o.Cache.DefaultWatchErrorHandler = c.onWatchError
 		o.Cache.NewInformer = wiring.Informers{NoStreaming: before119}.New
 	})

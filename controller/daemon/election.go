@@ -37,12 +37,14 @@ func (c *Controller) elect(ctx context.Context) error {
 		c.lead(ctx, epochOf(time.Now(), 0))
 		return nil
 	}
+
 	config := rest.CopyConfig(c.opts.Config)
 	config.Timeout = renewDeadline / 2
 	leases, err := coordinationv1.NewForConfig(config)
 	if err != nil {
 		return fmt.Errorf("create client for leases: %w", err)
 	}
+
 	lock := &resourcelock.LeaseLock{
 		LeaseMeta:  metav1.ObjectMeta{Namespace: c.opts.Namespace, Name: leaseName},
 		Client:     leases,
@@ -98,6 +100,7 @@ func (c *Controller) term(ctx context.Context, lock resourcelock.Interface, leas
 					mu.Unlock()
 					return
 				}
+
 				working.Add(1)
 				mu.Unlock()
 				defer working.Done()
@@ -118,6 +121,7 @@ func (c *Controller) term(ctx context.Context, lock resourcelock.Interface, leas
 	if err != nil {
 		return fmt.Errorf("run leader election: %w", err)
 	}
+
 	elector.Run(held)
 	working.Wait()
 	return nil
@@ -131,6 +135,7 @@ func (c *Controller) leadForEpoch(ctx context.Context, leases coordinationv1.Lea
 	if !ok {
 		return
 	}
+
 	same, end := context.WithCancel(ctx)
 	defer end()
 	go func() {

@@ -49,6 +49,7 @@ func newCandidate(t *testing.T, name string, leases *fake.Clientset, change ...f
 	for _, apply := range change {
 		apply(c)
 	}
+
 	out := &candidate{Controller: c}
 	lock := &resourcelock.LeaseLock{
 		LeaseMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: leaseName},

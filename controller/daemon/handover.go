@@ -15,7 +15,8 @@ const (
 	handoverPoll = 250 * time.Millisecond
 	// A handover ends when the API server has not called for handoverIdle, and at the latest after handoverTimeout,
 	// which is within the pod's grace period.
-	handoverIdle, handoverTimeout = 5 * time.Second, 20 * time.Second
+	handoverIdle    = 5 * time.Second
+	handoverTimeout = 20 * time.Second
 )
 
 // electUntil takes part in elections until shutdown ends, and then hands over. The servers and the cache use ctx.
@@ -33,6 +34,7 @@ func (c *Controller) electUntil(ctx, shutdown context.Context) error {
 	if err := c.elect(candidacy); err != nil || !h.Started.Load() {
 		return err
 	}
+
 	active := time.Now()
 	_ = wait.PollUntilContextTimeout(ctx, handoverPoll, handoverTimeout, false, func(ctx context.Context) (bool, error) {
 		if !h.Replaced.Load() && c.hasSuccessor(ctx) {

@@ -41,7 +41,8 @@ func (c *Controller) handler() http.Handler {
 	process := prometheus.NewRegistry()
 	process.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(prometheus.Gatherers{c.registry, process}, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
+	mux.Handle("GET /metrics",
+		promhttp.HandlerFor(prometheus.Gatherers{c.registry, process}, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		if waits := c.Waits(); waits != "" {
@@ -61,10 +62,12 @@ func ListenPage(address, dir string) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("web UI address %q: %w", address, err)
 	}
+
 	loopback := host == "localhost" || net.ParseIP(host).IsLoopback()
 	if dir == "" && !loopback {
 		return nil, fmt.Errorf("web UI address %q is not a loopback address: set --page-tls-dir, because users send tokens to it", address)
 	}
+
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, fmt.Errorf("listen for the web UI: %w", err)
@@ -72,10 +75,12 @@ func ListenPage(address, dir string) (net.Listener, error) {
 	if dir == "" {
 		return l, nil
 	}
-	return tls.NewListener(l, &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-		pair, err := tls.LoadX509KeyPair(filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key"))
-		return &pair, err
-	}}), nil
+
+	return tls.NewListener(l,
+		&tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+			pair, err := tls.LoadX509KeyPair(filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key"))
+			return &pair, err
+		}}), nil
 }
 
 // ListenWebhook returns the listener for an admission webhook.
@@ -97,10 +102,12 @@ func ListenExtender(address, dir string) (net.Listener, error) {
 	if _, err := extenderTLS(dir); err != nil {
 		return nil, err
 	}
+
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, fmt.Errorf("listen for the scheduler: %w", err)
 	}
+
 	return tls.NewListener(transport.NewLimitedListener(l, wiring.MaxClients), &tls.Config{
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return extenderTLS(dir) },
 	}), nil
@@ -111,5 +118,10 @@ func extenderTLS(dir string) (*tls.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the extender's certificate: %w; %q must contain tls.crt, tls.key and ca.crt", err, dir)
 	}
-	return &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: clients}, nil
+	return &tls.Config{
+		MinVersion:   tls.VersionTLS13,
+		Certificates: []tls.Certificate{pair},
+		ClientAuth:   tls.RequireAndVerifyClientCert,
+		ClientCAs:    clients,
+	}, nil
 }

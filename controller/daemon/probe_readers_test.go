@@ -32,6 +32,7 @@ func TestOnlyListedFilesReadActiveProbes(t *testing.T) {
 			}
 		}
 	}
+
 	require.ElementsMatch(t, []string{
 		"../cluster/inventory/probes.go", "../policy/probes.go", "../policy/health.go",
 		"../cluster/inventory/copies.go", "../cluster/inventory/inventory.go",

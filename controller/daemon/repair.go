@@ -39,6 +39,7 @@ func (c *Controller) repairLoop(ctx context.Context) {
 		if err := c.r.RepairAll(ctx); err != nil && ctx.Err() == nil {
 			c.log.Error("some objects cannot be decoded, which blocks all objects of their kind", "component", "controller", "err", err)
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(rescanInterval):

@@ -33,6 +33,7 @@ func (c *Controller) awaitKinds(ctx context.Context) bool {
 		if err != nil {
 			return err
 		}
+
 		list, err := d.ServerResourcesForGroupVersion(v1alpha1.GroupVersion().String())
 		if err != nil && !apierrors.IsNotFound(err) {
 			return err
@@ -51,6 +52,7 @@ func missingKinds(list *metav1.APIResourceList) []string {
 			served[r.Kind] = true
 		}
 	}
+
 	var missing []string
 	for _, k := range wiring.RequiredKinds() {
 		if !served[k] {
@@ -72,11 +74,13 @@ func (c *Controller) retry(ctx context.Context, step string, do func() error) bo
 		if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 			return false
 		}
+
 		c.wait(fmt.Sprintf("%s: %s", step, err))
 		if time.Since(logged) >= waitLogInterval {
 			logged = time.Now()
 			c.log.Warn("waiting", "component", "controller", "step", step, "err", err)
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(startupRetryInterval):

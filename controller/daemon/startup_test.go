@@ -88,7 +88,9 @@ func TestStartupNamesAndAwaitsMissingDependencies(t *testing.T) {
 		}
 		w.Header().Set("Content-Type", "application/json")
 		require.NoError(t, json.NewEncoder(w).Encode(metav1.APIResourceList{
-			TypeMeta: metav1.TypeMeta{Kind: "APIResourceList", APIVersion: "v1"}, GroupVersion: "mooring.dev/v1alpha1", APIResources: *kinds.Load(),
+			TypeMeta:     metav1.TypeMeta{Kind: "APIResourceList", APIVersion: "v1"},
+			GroupVersion: "mooring.dev/v1alpha1",
+			APIResources: *kinds.Load(),
 		}))
 	}))
 	defer api.Close()

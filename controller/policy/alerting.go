@@ -13,10 +13,12 @@ import (
 
 // alertingOf returns nil for a policy without a grade, an objective and thresholds.
 func alertingOf(p *v1alpha1.DatabasePolicy) *agentpb.Alerting {
-	o, thresholds := p.Spec.Objective, alertThresholdsOf(p.Spec.Alerts)
+	o := p.Spec.Objective
+	thresholds := alertThresholdsOf(p.Spec.Alerts)
 	if o == nil && thresholds == nil && p.Spec.Grade == "" {
 		return nil
 	}
+
 	a := &agentpb.Alerting{Grade: string(p.Spec.Grade), Thresholds: thresholds}
 	if o != nil {
 		// Every API server enforces the patterns of both fields.

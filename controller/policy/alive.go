@@ -35,12 +35,17 @@ func aliveCondition(p *v1alpha1.DatabasePolicy, own []inventory.Member, lives ma
 			}
 		}
 	}
+
 	c := kube.Condition(v1alpha1.PolicyAlive, metav1.ConditionTrue, p.Generation, "Alive", "no instance appears to be dead")
 	switch {
 	case len(dead) > 0:
-		c.Status, c.Reason, c.Message = metav1.ConditionFalse, "InstanceDead", strings.Join(kube.ClipList(dead, 8), "; ")
+		c.Status = metav1.ConditionFalse
+		c.Reason = "InstanceDead"
+		c.Message = strings.Join(kube.ClipList(dead, 8), "; ")
 	case len(suspected) > 0:
-		c.Status, c.Reason, c.Message = metav1.ConditionUnknown, reason, strings.Join(kube.ClipList(suspected, 8), "; ")
+		c.Status = metav1.ConditionUnknown
+		c.Reason = reason
+		c.Message = strings.Join(kube.ClipList(suspected, 8), "; ")
 	case !slices.ContainsFunc(p.Status.Conditions, func(c metav1.Condition) bool { return c.Type == v1alpha1.PolicyAlive }):
 		return nil
 	}

@@ -25,18 +25,22 @@ func auditRulesOf(rules []v1alpha1.AuditRule) (all []*agentpb.AuditRule) {
 // checkRules explains why the audit rules or tags of a policy have no effect, or returns nil.
 func checkRules(p *v1alpha1.DatabasePolicy, pod *corev1.Pod, s *agentpb.StatusReply) *kube.Rejection {
 	const reason = "NotAudited"
-	spec, wire := p.Spec.Statements, state.Engine(p.Spec.Engine).Wire()
-	rules, tags := len(spec.AuditRules) > 0, spec.Tags != nil
+	spec := p.Spec.Statements
+	wire := state.Engine(p.Spec.Engine).Wire()
+	rules := len(spec.AuditRules) > 0
+	tags := spec.Tags != nil
 	capabilities := map[string]*agentpb.Capability{}
 	for _, c := range s.GetCapabilities() {
 		capabilities[c.GetName()] = c
 	}
+
 	switch store := capabilities["records"]; {
 	case !rules && !tags:
 	case spec.Digests != nil && !*spec.Digests:
 		return kube.Reject(reason, "statements.auditRules and statements.tags need digests: remove statements.digests")
 	case wire == state.WireRedis || tags && wire == state.WireMongoDB:
-		return kube.Reject(reason, "statements.auditRules need tables, and statements.tags SQL comments: remove what %s lacks", p.Spec.Engine)
+		return kube.Reject(reason, "statements.auditRules need tables, and statements.tags SQL comments: remove what %s lacks",
+			p.Spec.Engine)
 	case store == nil:
 		return kube.Reject(reason, "the agent on node %q has not reported whether it can store records", pod.Spec.NodeName)
 	case rules && !store.GetOk() && !capabilities["audit"].GetOk():

@@ -25,6 +25,7 @@ func (r *Reconciler) describeCaches(p *v1alpha1.DatabasePolicy, own []inventory.
 		meta.RemoveStatusCondition(&p.Status.Conditions, v1alpha1.PolicyCacheFits)
 		return
 	}
+
 	message := kube.Clip(strings.Join(kube.ClipList(problems, 8), "; "))
 	meta.SetStatusCondition(&p.Status.Conditions,
 		kube.Condition(v1alpha1.PolicyCacheFits, metav1.ConditionFalse, p.Generation, "CacheMismatch", message))

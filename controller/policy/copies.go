@@ -31,6 +31,7 @@ func (r *Reconciler) copyIncidents(
 	for _, m := range probed {
 		members[m.Pod.Name] = m
 	}
+
 	for _, s := range p.Status.ShardStates {
 		for _, x := range s.Members {
 			m := members[x.Pod]
@@ -40,6 +41,7 @@ func (r *Reconciler) copyIncidents(
 			if !m.OutOfSync() || r.agentReportsReplication(p, m) {
 				continue
 			}
+
 			in, wait := r.copyIncident(p, s, x, m)
 			again = sooner(again, wait)
 			if in != nil {
@@ -55,9 +57,11 @@ func (r *Reconciler) copyIncidents(
 func (r *Reconciler) copyIncident(
 	p *v1alpha1.DatabasePolicy, s v1alpha1.ShardStatus, x v1alpha1.ShardMember, m inventory.Member,
 ) (in *v1alpha1.Incident, wait time.Duration) {
-	kind, title := explain.KindReplication, fmt.Sprintf("%s does not receive the changes of %s", x.Pod, s.Primary)
+	kind := explain.KindReplication
+	title := fmt.Sprintf("%s does not receive the changes of %s", x.Pod, s.Primary)
 	if s.State == v1alpha1.ShardNoSpareCopy {
-		kind, title = KindNoSpareCopy, fmt.Sprintf("%s cannot take over, so %s is the only copy of its shard", x.Pod, s.Primary)
+		kind = KindNoSpareCopy
+		title = fmt.Sprintf("%s cannot take over, so %s is the only copy of its shard", x.Pod, s.Primary)
 	}
 
 	wait = copyGrace - r.now().Sub(slices.MaxFunc([]time.Time{x.Since.Time, s.Since.Time}, time.Time.Compare))

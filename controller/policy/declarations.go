@@ -87,17 +87,31 @@ func declared(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) *agentpb.Declared {
 	for _, d := range p.Spec.Directories {
 		directories = append(directories, &agentpb.Directory{Name: d.Name, Path: d.Path})
 	}
+
 	gateway := cmp.Or(p.Spec.Gateway, &v1alpha1.GatewaySpec{})
 	return &agentpb.Declared{
-		Namespace: pod.Namespace, Pod: pod.Name, PodUid: string(pod.UID),
-		Container: p.Spec.Container, Engine: string(p.Spec.Engine),
-		Cluster: m.Cluster, Role: string(m.Role),
-		Alerting:  alertingOf(p),
-		Autoscale: autoscaleOf(p),
-		Policy:    p.Namespace + "/" + p.Name, Numa: inventory.Placement(p), Cores: coresOf(p), Bursty: p.Spec.Access == v1alpha1.AccessBursty,
-		Directories: directories, Probe: probeOf(p), Statements: statementsOf(p.Spec.Statements),
-		Limits: inventory.Limits(p), Sessions: sessionsOf(p.Spec.Sessions), FindingRules: findingRulesOf(p),
-		GatewayExecutable: gateway.Executable, GatewayPort: uint32(gateway.Port), Inspection: inspectionOf(p, pod),
+		Namespace:         pod.Namespace,
+		Pod:               pod.Name,
+		PodUid:            string(pod.UID),
+		Container:         p.Spec.Container,
+		Engine:            string(p.Spec.Engine),
+		Cluster:           m.Cluster,
+		Role:              string(m.Role),
+		Alerting:          alertingOf(p),
+		Autoscale:         autoscaleOf(p),
+		Policy:            p.Namespace + "/" + p.Name,
+		Numa:              inventory.Placement(p),
+		Cores:             coresOf(p),
+		Bursty:            p.Spec.Access == v1alpha1.AccessBursty,
+		Directories:       directories,
+		Probe:             probeOf(p),
+		Statements:        statementsOf(p.Spec.Statements),
+		Limits:            inventory.Limits(p),
+		Sessions:          sessionsOf(p.Spec.Sessions),
+		FindingRules:      findingRulesOf(p),
+		GatewayExecutable: gateway.Executable,
+		GatewayPort:       uint32(gateway.Port),
+		Inspection:        inspectionOf(p, pod),
 	}
 }
 
@@ -106,6 +120,7 @@ func probeOf(p *v1alpha1.DatabasePolicy) *agentpb.ActiveProbeSpec {
 	if in == nil {
 		return nil
 	}
+
 	out := &agentpb.ActiveProbeSpec{
 		SocketUser: in.SocketUser, Read: durationpb.New(in.Read.Period.Duration), Database: in.Database,
 		Write: "off", Tls: "disable", Plans: in.Plans, Inspect: in.Inspect,
@@ -114,8 +129,10 @@ func probeOf(p *v1alpha1.DatabasePolicy) *agentpb.ActiveProbeSpec {
 		out.Secret = in.SecretRef.Name
 	}
 	if in.Write.Mode == v1alpha1.ProbeWriteReplicated {
-		out.Write, out.WritePeriod = "replicated", durationpb.New(in.Write.Period.Duration)
+		out.Write = "replicated"
+		out.WritePeriod = durationpb.New(in.Write.Period.Duration)
 	}
+
 	if in.TLS == v1alpha1.ProbeTLSVerifyCA {
 		out.Tls = "verify-ca"
 	}
@@ -153,6 +170,7 @@ func statementsOf(s *v1alpha1.StatementsSpec) *agentpb.StatementsPolicy {
 	if s == nil {
 		return nil
 	}
+
 	out := &agentpb.StatementsPolicy{Top: defaultTop, Slow: durationpb.New(defaultSlow), NoText: s.Text == v1alpha1.TextOff}
 	out.TopOmitted = s.Top == nil
 	out.SlowOmitted = s.SlowThreshold == nil
@@ -165,8 +183,10 @@ func statementsOf(s *v1alpha1.StatementsSpec) *agentpb.StatementsPolicy {
 	out.KeepAgentAudit = s.KeepAgentAudit
 	out.AuditRules = auditRulesOf(s.AuditRules)
 	if s.Tags != nil {
-		out.TagKeys, out.LeadingComment = s.Tags.Keys, s.Tags.LeadingComment
+		out.TagKeys = s.Tags.Keys
+		out.LeadingComment = s.Tags.LeadingComment
 	}
+
 	if s.Digests != nil {
 		out.DigestsOff = !*s.Digests
 	}
@@ -176,9 +196,11 @@ func statementsOf(s *v1alpha1.StatementsSpec) *agentpb.StatementsPolicy {
 	if s.SlowThreshold != nil {
 		out.Slow = durationpb.New(s.SlowThreshold.Duration)
 	}
+
 	for _, a := range s.Audit {
 		out.Audit = append(out.Audit, string(a))
 	}
+
 	slices.Sort(out.Audit)
 	return out
 }

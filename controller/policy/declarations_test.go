@@ -19,21 +19,35 @@ import (
 func TestStatementPolicyConversion(t *testing.T) {
 	require.Nil(t, statementsOf(nil), "then the agents' flags decide")
 	require.False(t, statementsOf(&v1alpha1.StatementsSpec{TLSText: new(false)}).GetTlsTextByDefault())
-	yes, no, none, below, few := true, false, int32(0), int32(-3), int32(7)
+	yes := true
+	no := false
+	none := int32(0)
+	below := int32(-3)
+	few := int32(7)
 	usual := durationpb.New(100 * time.Millisecond)
 	for name, c := range map[string]struct {
 		spec v1alpha1.StatementsSpec
 		want *agentpb.StatementsPolicy
 	}{
 		"what is not given": {v1alpha1.StatementsSpec{}, &agentpb.StatementsPolicy{Top: 100, Slow: usual}},
-		"digests":           {v1alpha1.StatementsSpec{Digests: &yes, Top: &few, Text: v1alpha1.TextNormalized}, &agentpb.StatementsPolicy{Top: 7, Slow: usual}},
-		"no digests":        {v1alpha1.StatementsSpec{Digests: &no}, &agentpb.StatementsPolicy{DigestsOff: true, Top: 100, Slow: usual}},
-		"no top":            {v1alpha1.StatementsSpec{Top: &none}, &agentpb.StatementsPolicy{Slow: usual}},
-		"a top below none":  {v1alpha1.StatementsSpec{Top: &below}, &agentpb.StatementsPolicy{Slow: usual}},
-		"no texts":          {v1alpha1.StatementsSpec{Text: v1alpha1.TextOff}, &agentpb.StatementsPolicy{Top: 100, NoText: true, Slow: usual}},
-		"inside TLS":        {v1alpha1.StatementsSpec{TLSText: new(true)}, &agentpb.StatementsPolicy{Top: 100, Slow: usual, TlsText: true}},
-		"nothing is slow":   {v1alpha1.StatementsSpec{SlowThreshold: &metav1.Duration{}}, &agentpb.StatementsPolicy{Top: 100, Slow: durationpb.New(0)}},
-		"audit, in order":   {v1alpha1.StatementsSpec{Audit: []v1alpha1.AuditClass{"session", "ddl"}}, &agentpb.StatementsPolicy{Top: 100, Slow: usual, Audit: []string{"ddl", "session"}}},
+		"digests": {
+			v1alpha1.StatementsSpec{Digests: &yes, Top: &few, Text: v1alpha1.TextNormalized},
+			&agentpb.StatementsPolicy{Top: 7, Slow: usual},
+		},
+		"no digests":       {v1alpha1.StatementsSpec{Digests: &no}, &agentpb.StatementsPolicy{DigestsOff: true, Top: 100, Slow: usual}},
+		"no top":           {v1alpha1.StatementsSpec{Top: &none}, &agentpb.StatementsPolicy{Slow: usual}},
+		"a top below none": {v1alpha1.StatementsSpec{Top: &below}, &agentpb.StatementsPolicy{Slow: usual}},
+		"no texts": {
+			v1alpha1.StatementsSpec{Text: v1alpha1.TextOff}, &agentpb.StatementsPolicy{Top: 100, NoText: true, Slow: usual},
+		},
+		"inside TLS": {v1alpha1.StatementsSpec{TLSText: new(true)}, &agentpb.StatementsPolicy{Top: 100, Slow: usual, TlsText: true}},
+		"nothing is slow": {
+			v1alpha1.StatementsSpec{SlowThreshold: &metav1.Duration{}}, &agentpb.StatementsPolicy{Top: 100, Slow: durationpb.New(0)},
+		},
+		"audit, in order": {
+			v1alpha1.StatementsSpec{Audit: []v1alpha1.AuditClass{"session", "ddl"}},
+			&agentpb.StatementsPolicy{Top: 100, Slow: usual, Audit: []string{"ddl", "session"}},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := statementsOf(&c.spec)
@@ -64,7 +78,8 @@ func TestTheDigestOmitsOnlyItselfAndTheUnmatchedPods(t *testing.T) {
 }
 
 func TestDirectoriesAreDeclared(t *testing.T) {
-	p, pod := fixture.Policy(), fixture.Pod(0)
+	p := fixture.Policy()
+	pod := fixture.Pod(0)
 	before := digest(&agentpb.Policy{Instances: []*agentpb.Declared{declared(p, pod)}})
 	p.Spec.Directories = []v1alpha1.Directory{{Name: "backup", Path: "/backup"}}
 	d := declared(p, pod)
@@ -79,10 +94,20 @@ func TestAuditGapsUnderTLS(t *testing.T) {
 		in    *agentpb.Instance
 		want  string
 	}{
-		"nobody uses it":            {[]v1alpha1.AuditClass{"ddl"}, &agentpb.Instance{Operations: used[:1]}, ""},
-		"the text is not read":      {[]v1alpha1.AuditClass{"session", "write"}, &agentpb.Instance{Operations: used}, "set statements.tlsText"},
-		"it cannot be read":         {[]v1alpha1.AuditClass{"ddl"}, &agentpb.Instance{Operations: used, TlsText: &agentpb.TLSText{State: "unsupported", Detail: "no libssl mapped"}}, "no libssl mapped"},
-		"it is read":                {[]v1alpha1.AuditClass{"ddl"}, &agentpb.Instance{Operations: used, TlsText: &agentpb.TLSText{State: "on", Detail: "libssl.so.3"}}, ""},
+		"nobody uses it": {[]v1alpha1.AuditClass{"ddl"}, &agentpb.Instance{Operations: used[:1]}, ""},
+		"the text is not read": {
+			[]v1alpha1.AuditClass{"session", "write"}, &agentpb.Instance{Operations: used}, "set statements.tlsText",
+		},
+		"it cannot be read": {
+			[]v1alpha1.AuditClass{"ddl"}, &agentpb.Instance{
+				Operations: used,
+				TlsText:    &agentpb.TLSText{State: "unsupported", Detail: "no libssl mapped"},
+			}, "no libssl mapped",
+		},
+		"it is read": {
+			[]v1alpha1.AuditClass{"ddl"},
+			&agentpb.Instance{Operations: used, TlsText: &agentpb.TLSText{State: "on", Detail: "libssl.so.3"}}, "",
+		},
 		"logins alone":              {[]v1alpha1.AuditClass{"session"}, &agentpb.Instance{Operations: used}, ""},
 		"each request has a record": {[]v1alpha1.AuditClass{"all", "ddl"}, &agentpb.Instance{Operations: used}, ""},
 	} {

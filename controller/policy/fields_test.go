@@ -13,22 +13,32 @@ import (
 // The ignored fields are those that only the controller reads.
 func TestEveryFieldOfAPolicyIsSent(t *testing.T) {
 	spec := contract.Filled[v1alpha1.DatabasePolicySpec]()
-	spec.Access, spec.NUMA, spec.Cores = v1alpha1.AccessBursty, v1alpha1.NUMAPack, v1alpha1.CoresOwn
-	spec.Limits.ReadBandwidth, spec.Limits.WriteBandwidth, spec.Limits.Egress = "1Mi", "2Mi", "3Mi"
+	spec.Access = v1alpha1.AccessBursty
+	spec.NUMA = v1alpha1.NUMAPack
+	spec.Cores = v1alpha1.CoresOwn
+	spec.Limits.ReadBandwidth = "1Mi"
+	spec.Limits.WriteBandwidth = "2Mi"
+	spec.Limits.Egress = "3Mi"
 	spec.Statements.Text = v1alpha1.TextOff
 	spec.Objective = &v1alpha1.LatencyObjective{Latency: "20ms", Target: "99%"}
-	spec.Autoscale.Cache, spec.Autoscale.ShrinkAfter = v1alpha1.CacheFollow, new(crdtypes.Duration("1h"))
-	spec.Probe.Write.Mode, spec.Probe.TLS = v1alpha1.ProbeWriteReplicated, v1alpha1.ProbeTLSVerifyCA
-	spec.Inspection.UnusedAfter, spec.Inspection.Lookback = "1h", "2h"
-	spec.Inspection.Limits.DatabaseSize, spec.Inspection.Limits.TableSize = "1T", "1G"
-	primary, replica := fixture.Pod(0), fixture.Pod(1)
+	spec.Autoscale.Cache = v1alpha1.CacheFollow
+	spec.Autoscale.ShrinkAfter = new(crdtypes.Duration("1h"))
+	spec.Probe.Write.Mode = v1alpha1.ProbeWriteReplicated
+	spec.Probe.TLS = v1alpha1.ProbeTLSVerifyCA
+	spec.Inspection.UnusedAfter = "1h"
+	spec.Inspection.Lookback = "2h"
+	spec.Inspection.Limits.DatabaseSize = "1T"
+	spec.Inspection.Limits.TableSize = "1G"
+	primary := fixture.Pod(0)
+	replica := fixture.Pod(1)
 	primary.Labels = map[string]string{spec.Role.Label: spec.Role.PrimaryValues[0], spec.ClusterLabel: "orders"}
 	replica.Labels = map[string]string{spec.Role.Label: spec.Role.ReplicaValues[0]}
 	contract.UsesEveryField(t, spec, func(spec *v1alpha1.DatabasePolicySpec) any {
 		p := &v1alpha1.DatabasePolicy{Spec: *spec}
 		return []any{declared(p, primary), declared(p, replica)}
 	}, contract.Ignored{
-		"": "Selector Database ShardLabel Chaos Resize Volume", "Autoscale": "Mode CPU Memory Volume EvictKeys TimeZone Schedule AcceptRisks",
+		"":           "Selector Database ShardLabel Chaos Resize Volume",
+		"Autoscale":  "Mode CPU Memory Volume EvictKeys TimeZone Schedule AcceptRisks",
 		"Inspection": "MaxBackupAge RackLabel CityLabel",
 	})
 }
@@ -37,7 +47,8 @@ func TestEveryFieldOfAPolicyIsSent(t *testing.T) {
 func TestEveryFieldOfAPoolIsSent(t *testing.T) {
 	spec := contract.Filled[v1alpha1.NodePoolSpec]()
 	spec.Rebalance = v1alpha1.RebalanceQuietHours
-	spec.Isolation.NoisyNeighbors, spec.Isolation.Disk.Bandwidth = v1alpha1.NeighborsThrottle, "1Gi"
+	spec.Isolation.NoisyNeighbors = v1alpha1.NeighborsThrottle
+	spec.Isolation.Disk.Bandwidth = "1Gi"
 	contract.UsesEveryField(t, spec, func(spec *v1alpha1.NodePoolSpec) any {
 		pool := &v1alpha1.NodePool{Spec: *spec}
 		return []any{inventory.PoolThresholds(pool), inventory.PoolIsolation(pool)}

@@ -25,13 +25,15 @@ type startedFinding struct {
 func (sy *Syncer) announceFindings(ctx context.Context, node string, s *agentpb.StatusReply) {
 	stored, _ := sy.findings.LoadAndDelete(node)
 	before, _ := stored.(map[instanceFinding]startedFinding)
-	active, diagnosed := map[instanceFinding]startedFinding{}, map[string]*agentpb.Diagnosis{}
+	active := map[instanceFinding]startedFinding{}
+	diagnosed := map[string]*agentpb.Diagnosis{}
 	for _, in := range s.GetInstances() {
 		diagnosed[in.GetId()] = in.GetDiagnosis()
 		for _, f := range in.GetDiagnosis().GetFindings() {
 			if f.GetUntil() != nil || f.GetKind() == explain.KindNeighbor { // neighbors have their own events
 				continue
 			}
+
 			key := instanceFinding{in.GetId(), f.GetKind()}
 			was, known := before[key]
 			reason := "FindingStarted"
@@ -48,10 +50,12 @@ func (sy *Syncer) announceFindings(ctx context.Context, node string, s *agentpb.
 			}
 		}
 	}
+
 	for key, was := range before {
 		if _, continues := active[key]; continues {
 			continue
 		}
+
 		switch pod := sy.podOn(ctx, node, was.pod.Namespace, was.pod.Name); {
 		case pod == nil:
 		case diagnosed[key.instance] == nil: // the agent or the server is restarting
@@ -67,6 +71,7 @@ func (sy *Syncer) announceFindings(ctx context.Context, node string, s *agentpb.
 				"%s is no longer found", key.kind)
 		}
 	}
+
 	if len(active) > 0 {
 		sy.findings.Store(node, active)
 	}

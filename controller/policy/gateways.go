@@ -43,7 +43,8 @@ func (v namespaceView) behind(link inventory.GatewayLink) map[string]bool {
 	})
 	names := map[string]bool{}
 	for i := range v.policies {
-		p, candidates := &v.policies[i], labeled
+		p := &v.policies[i]
+		candidates := labeled
 		if cmp.Or(p.Spec.Database, p.Name) == link.Database {
 			candidates = v.pods
 		}
@@ -68,12 +69,14 @@ func (v namespaceView) textsOf(gateway *corev1.Pod) *agentpb.GatewayTexts {
 	}
 	for i := range v.policies {
 		p := &v.policies[i]
-		engine, hidden := state.Engine(p.Spec.Engine), statementsOf(p.Spec.Statements)
+		engine := state.Engine(p.Spec.Engine)
+		hidden := statementsOf(p.Spec.Statements)
 		// A gateway can receive in plain text what it forwards inside TLS.
 		unreadTLS := hidden != nil && !hidden.GetTlsText() && !hidden.GetTlsTextByDefault()
 		if engine.Gateway() || !hidden.GetNoText() && !hidden.GetDigestsOff() && !unreadTLS {
 			continue
 		}
+
 		// Only its pods show where a policy belongs, and texts must not appear while they are recreated.
 		elsewhere := p.Spec.Database != "" && link.Database != "" && p.Spec.Database != link.Database
 		vacant := !elsewhere && !slices.ContainsFunc(v.pods, func(pod *corev1.Pod) bool { return inventory.Matches(p, pod) })

@@ -24,12 +24,14 @@ func TestAGatewayHidesWhatItsDatabasesHide(t *testing.T) {
 			Engine:   engine, Database: database, Statements: s,
 		}}
 	}
-	noText, noDigests := &v1alpha1.StatementsSpec{Text: v1alpha1.TextOff}, &v1alpha1.StatementsSpec{Digests: new(false)}
+	noText := &v1alpha1.StatementsSpec{Text: v1alpha1.TextOff}
+	noDigests := &v1alpha1.StatementsSpec{Digests: new(false)}
 	noTLS := &v1alpha1.StatementsSpec{TLSText: new(false)}
 	open := func(app string) v1alpha1.DatabasePolicy { return policy(app, "mysql", "", &v1alpha1.StatementsSpec{}) }
 	secret := func(app string) v1alpha1.DatabasePolicy { return policy(app, "mysql", "", noText) }
 	proxyOf := func(database string) v1alpha1.DatabasePolicy { return policy("proxy", "mysql-gateway", database, nil) }
-	vtgate, proxy := pod("vtgate", "cards", "vtgate"), pod("proxy", "", "")
+	vtgate := pod("vtgate", "cards", "vtgate")
+	proxy := pod("proxy", "", "")
 	pods := []*corev1.Pod{
 		vtgate, pod("shop", "cards", "vttablet"), pod("pins", "cards", "vttablet"), pod("loans", "other", "vttablet"),
 		proxy, pod("a", "", ""), pod("b", "", ""),

@@ -41,6 +41,7 @@ func incidentOf(pod *corev1.Pod, v verdict) *v1alpha1.Incident {
 	if !v.Down && !v.lasting {
 		return nil
 	}
+
 	in := &v1alpha1.Incident{
 		Pod: pod.Name, Node: pod.Spec.NodeName, Kind: KindMemberDown, Severity: agentpb.HealthWarning, State: v.Is,
 		Title: downTexts[v.Is].title, Evidence: []string{kube.Clip(v.Reason)}, Next: downTexts[v.Is].next,
@@ -68,7 +69,8 @@ func recordIncidents(
 	p *v1alpha1.DatabasePolicy, own []inventory.Member, lives map[types.UID]verdict,
 	now time.Time, found ...map[string]*v1alpha1.Incident,
 ) time.Duration {
-	st, continues := &p.Status, map[[2]string]bool{}
+	st := &p.Status
+	continues := map[[2]string]bool{}
 	record := func(row *v1alpha1.InstanceStatus, was, is *v1alpha1.Incident) {
 		in := *cmp.Or(was, is)
 		if was == nil {
@@ -76,7 +78,8 @@ func recordIncidents(
 		}
 		continues[[2]string{in.Pod, in.Kind}] = true
 		if in.Severity == agentpb.HealthCritical || row.Health != agentpb.HealthCritical {
-			row.Health, row.Finding = in.Severity, fmt.Sprintf("%s (%s)", in.Title, in.Kind)
+			row.Health = in.Severity
+			row.Finding = fmt.Sprintf("%s (%s)", in.Title, in.Kind)
 		}
 	}
 	for i, m := range own {
@@ -94,7 +97,8 @@ func recordIncidents(
 			}
 			record(row, was, is)
 		}
-		was, is := openIncident(st.Incidents, row.Pod, KindMemberDown), incidentOf(m.Pod, lives[m.Pod.UID])
+		was := openIncident(st.Incidents, row.Pod, KindMemberDown)
+		is := incidentOf(m.Pod, lives[m.Pod.UID])
 		switch {
 		case is == nil && (was == nil || row.State == v1alpha1.MemberUp):
 			continue
@@ -140,11 +144,13 @@ func pruneIncidents(all []v1alpha1.Incident, now time.Time) []v1alpha1.Incident 
 func (r *Reconciler) incidentEvents(ctx context.Context, before, after *v1alpha1.DatabasePolicy) {
 	for _, in := range after.Status.Incidents {
 		was := openIncident(before.Status.Incidents, in.Pod, in.Kind)
-		kind, reason := corev1.EventTypeWarning, "FindingStarted"
+		kind := corev1.EventTypeWarning
+		reason := "FindingStarted"
 		target := in.Pod
 		if IsShardIncident(in) {
 			target = "--policy " + after.Name
 		}
+
 		message := fmt.Sprintf("%s (%s): %s; run: kubectl mooring diagnose -n %s %s",
 			in.Kind, in.Severity, in.Title, after.Namespace, target)
 		switch {
@@ -152,12 +158,15 @@ func (r *Reconciler) incidentEvents(ctx context.Context, before, after *v1alpha1
 		case was == nil || !was.Since.Equal(&in.Since):
 			continue
 		case in.Until != nil:
-			kind, reason, message = corev1.EventTypeNormal, "FindingEnded", in.Kind+" is no longer found"
+			kind = corev1.EventTypeNormal
+			reason = "FindingEnded"
+			message = in.Kind + " is no longer found"
 		case was.Severity != in.Severity:
 			reason = "FindingEscalated"
 		default:
 			continue
 		}
+
 		action := fmt.Sprint(in.Kind, "-", in.Since.Unix())
 		if pod := r.syncer.podOn(ctx, in.Node, after.Namespace, in.Pod); pod != nil {
 			r.kube.Events.Eventf(pod, nil, kind, reason, action, "%s", message)

@@ -15,8 +15,10 @@ import (
 
 // Defaults of SizeLimits.
 const (
-	defaultDatabaseSize, defaultTableSize = "500G", "20G"
-	defaultTableRows, defaultSchemas      = 10_000_000, 10
+	defaultDatabaseSize = "500G"
+	defaultTableSize    = "20G"
+	defaultTableRows    = 10_000_000
+	defaultSchemas      = 10
 )
 
 // inspectionOf returns nil unless the probe may inspect. Every API server enforces the patterns of sizes and durations.
@@ -24,7 +26,9 @@ func inspectionOf(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) *agentpb.Inspecti
 	if p.Spec.Probe == nil || !p.Spec.Probe.Inspect {
 		return nil
 	}
-	in, admin := cmp.Or(p.Spec.Inspection, &v1alpha1.InspectionSpec{}), operators.Of(pod).Administration
+
+	in := cmp.Or(p.Spec.Inspection, &v1alpha1.InspectionSpec{})
+	admin := operators.Of(pod).Administration
 	unusedAfter, _ := in.UnusedAfter.Parse()
 	lookback, _ := in.Lookback.Parse()
 	out := &agentpb.InspectionPolicy{
@@ -37,13 +41,15 @@ func inspectionOf(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) *agentpb.Inspecti
 	for name, value := range in.ExpectedSettings {
 		out.ExpectedSettings[name] = string(value)
 	}
+
 	for _, feature := range in.Forbid {
 		out.Forbid = append(out.Forbid, string(feature))
 	}
 	if l := in.Limits; l != nil {
 		out.DatabaseBytes = bytesOf(cmp.Or(l.DatabaseSize, defaultDatabaseSize))
 		out.TableBytes = bytesOf(cmp.Or(l.TableSize, defaultTableSize))
-		out.TableRows, out.Schemas = cmp.Or(l.TableRows, defaultTableRows), cmp.Or(l.Schemas, defaultSchemas)
+		out.TableRows = cmp.Or(l.TableRows, defaultTableRows)
+		out.Schemas = cmp.Or(l.Schemas, defaultSchemas)
 	}
 	return out
 }

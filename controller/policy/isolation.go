@@ -29,11 +29,13 @@ func (sy *Syncer) isolationOf(
 	if rules == nil {
 		return nil, err
 	}
+
 	for uid, p := range policies {
 		if _, granted := inventory.Grades(pool, p); granted != v1alpha1.GradeNormal {
 			rules.Grades[uid] = string(granted)
 		}
 	}
+
 	chaos, err := kube.ChaosConfig(ctx, sy.kube)
 	rules.Throttle = rules.Throttle && !chaos.Halt
 	return rules, err
@@ -67,10 +69,12 @@ func (r *Reconciler) describeIsolation(p *v1alpha1.DatabasePolicy, own []invento
 			problems = append(problems, fmt.Sprintf("pod %q: grade %s counts as Normal unless NodePool %q lists the "+
 				"namespace in gradeNamespaces", m.Pod.Name, claimed, in.Status.Reply.GetIsolationPool()))
 		}
+
 		for _, problem := range is.GetUnenforced() {
 			problems = append(problems, fmt.Sprintf("pod %q: %s", m.Pod.Name, problem))
 		}
 	}
+
 	set := func(status metav1.ConditionStatus, reason, message string) {
 		c := kube.Condition(v1alpha1.ConditionIsolated, status, p.Generation, reason, kube.Clip(message))
 		meta.SetStatusCondition(&p.Status.Conditions, c)

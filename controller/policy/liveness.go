@@ -21,7 +21,8 @@ const (
 	// nodeCheckInterval applies instead if the whole node is silent, because no node restarts that quickly.
 	nodeCheckInterval = 3 * time.Second
 	// After lastingSymptom, a member that is not suspected is checked at slowCheckInterval.
-	lastingSymptom, slowCheckInterval = 5 * time.Minute, time.Minute
+	lastingSymptom    = 5 * time.Minute
+	slowCheckInterval = time.Minute
 	// timerSlack is how early a check may run.
 	timerSlack = time.Second
 	// handshakeBackoff multiplies the pause between MySQL handshakes, of which a witness makes only a few.
@@ -97,6 +98,7 @@ func (lv *Liveness) check(
 	} else if len(due) > 0 {
 		go lv.askAll(context.WithoutCancel(ctx), name, due)
 	}
+
 	lv.mu.Lock()
 	defer lv.mu.Unlock()
 	all = map[types.UID]verdict{}
@@ -113,13 +115,16 @@ func (lv *Liveness) check(
 func (lv *Liveness) track(name types.NamespacedName, p *v1alpha1.DatabasePolicy, own []inventory.Member) (due []question) {
 	lv.mu.Lock()
 	defer lv.mu.Unlock()
-	now, former, records := lv.now(), lv.policies[name], make(map[types.UID]*record, len(own))
+	now := lv.now()
+	former := lv.policies[name]
+	records := make(map[types.UID]*record, len(own))
 	for _, m := range own {
 		uid := m.Pod.UID
 		r := former[uid]
 		if r == nil {
 			r = restore(p, m)
 		}
+
 		delete(former, uid)
 		records[uid] = r
 		o := lv.observe(p, m, r)
@@ -130,10 +135,12 @@ func (lv *Liveness) track(name types.NamespacedName, p *v1alpha1.DatabasePolicy,
 		if o.symptom != connecting && r.note(o, now) {
 			due = append(due, r.question(state.Engine(p.Spec.Engine), now))
 		}
+
 		if r.episode != nil {
 			lv.inventory.SetVerdict(uid, r.episode.verdict.State)
 		}
 	}
+
 	lv.forgetLocked(name)
 	lv.policies[name] = records
 	return due
@@ -146,13 +153,16 @@ func restore(p *v1alpha1.DatabasePolicy, m inventory.Member) *record {
 	if i < 0 {
 		return r
 	}
+
 	row := p.Status.Instances[i]
-	r.port, r.wasUp = row.Port, row.State == v1alpha1.MemberUp && kube.PodReady(m.Pod)
+	r.port = row.Port
+	r.wasUp = row.State == v1alpha1.MemberUp && kube.PodReady(m.Pod)
 	r.agentSeen = row.State == v1alpha1.MemberUp
 	in := openIncident(p.Status.Incidents, m.Pod.Name, KindMemberDown)
 	if in == nil || in.Since.Before(&m.Pod.CreationTimestamp) {
 		return r
 	}
+
 	r.wasUp = true
 	if row.Dead || row.State == v1alpha1.MemberCutOff {
 		r.episode = &episode{began: in.Since.Time, verdict: down(row.State, in.Since.Time, row.Message)}
@@ -168,10 +178,12 @@ func (r *record) note(o observation, now time.Time) bool {
 			r.episode.checked = now // a flapping server gets no more checks than a failed one
 		}
 	}
+
 	e := r.episode
 	if e.symptom != o.symptom || e.ready != o.ready {
 		e.checked = time.Time{}
 	}
+
 	e.observation = o
 	return !e.asking && e.nextCheck().Sub(now) <= timerSlack
 }
@@ -190,7 +202,9 @@ func (e *episode) nextCheck() time.Time {
 // question starts a check.
 func (r *record) question(engine state.Engine, now time.Time) question {
 	e := r.episode
-	e.asking, e.checked, r.asked = true, now, now
+	e.asking = true
+	e.checked = now
+	r.asked = now
 	q := question{
 		observation: e.observation, record: r, episode: e, at: now, cutOff: e.verdict.Is == v1alpha1.MemberCutOff,
 		port: cmp.Or(r.port, int32(engine.Traits().Port)), wire: engine.Wire(),
@@ -198,6 +212,7 @@ func (r *record) question(engine state.Engine, now time.Time) question {
 	if q.wire != state.WireMySQL {
 		return q
 	}
+
 	// A healthy MySQL server can delay its greeting for a DNS lookup, so silence only confirms what its agent sees.
 	q.portOnly = e.symptom != probeFails && e.symptom != stalled || now.Before(e.nextHandshake)
 	if !q.portOnly {
@@ -225,7 +240,8 @@ func (lv *Liveness) askAll(ctx context.Context, policy types.NamespacedName, due
 func (lv *Liveness) conclude(q question, t testimony) bool {
 	lv.mu.Lock()
 	defer lv.mu.Unlock()
-	e, was := q.episode, q.episode.verdict
+	e := q.episode
+	was := q.episode.verdict
 	e.asking = false
 	if q.record.episode != e || q.symptom != e.symptom {
 		return false // the answers are outdated

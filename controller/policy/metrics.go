@@ -29,6 +29,7 @@ func CollectMetrics(p *v1alpha1.DatabasePolicy, out chan<- prometheus.Metric) {
 		if s.Name != "" && s.State != "" {
 			shards[cluster]++
 		}
+
 		for _, in := range []*v1alpha1.Incident{OpenShardIncident(p.Status.Incidents, s), OpenRouteIncident(p.Status.Incidents, s)} {
 			if in == nil {
 				continue
@@ -37,6 +38,7 @@ func CollectMetrics(p *v1alpha1.DatabasePolicy, out chan<- prometheus.Metric) {
 				p.Namespace, p.Name, cluster, s.Name, in.Kind)
 		}
 	}
+
 	for cluster, n := range shards {
 		out <- prometheus.MustNewConstMetric(shardsMetric, prometheus.GaugeValue, n, p.Namespace, p.Name, cluster)
 	}

@@ -44,6 +44,7 @@ func (sy *Syncer) announceNeighbors(ctx context.Context, node string, s *agentpb
 			}
 		}
 	}
+
 	if len(now) > 0 {
 		sy.announced.Store(node, now)
 	}
@@ -57,6 +58,7 @@ func transitions(was, is *agentpb.NoisyNeighbor) (reasons []string) {
 	case was == nil || was.GetSuspected() && !is.GetSuspected():
 		reasons = append(reasons, reasonNeighbor)
 	}
+
 	switch {
 	case is.GetUntil() != nil && was.GetUntil() == nil:
 		return append(reasons, reasonResolved)
@@ -76,16 +78,20 @@ func (sy *Syncer) announce(ctx context.Context, node string, in *agentpb.Instanc
 	if sy.kube.Get(ctx, types.NamespacedName{Namespace: in.GetNamespace(), Name: in.GetPod()}, victim) != nil {
 		return
 	}
-	kind, action := corev1.EventTypeNormal, fmt.Sprint(n.GetResource(), "-", n.GetSince().GetSeconds())
+
+	kind := corev1.EventTypeNormal
+	action := fmt.Sprint(n.GetResource(), "-", n.GetSince().GetSeconds())
 	if reason == reasonNeighbor {
 		kind = corev1.EventTypeWarning
 	}
+
 	verb := "competes"
 	if reason == reasonResolved {
 		verb = "is no longer found to compete"
 	} else if n.GetSuspected() {
 		verb = "may compete"
 	}
+
 	what := fmt.Sprintf("%s with %s/%s for the %s on node %s",
 		verb, victim.Namespace, victim.Name, state.SharedResource(n.GetResource()).Label(), node)
 	policies, _ := sy.inventory.Policies(ctx, victim.Namespace, kube.NoCopy)
@@ -94,11 +100,13 @@ func (sy *Syncer) announce(ctx context.Context, node string, in *agentpb.Instanc
 	} else {
 		sy.kube.Events.Eventf(victim, nil, kind, reason, action, "another pod %s", what)
 	}
+
 	// Like the kubelet's events, this reference has the node's name as its UID.
 	var owner runtime.Object = &corev1.ObjectReference{APIVersion: "v1", Kind: "Node", Name: node, UID: types.UID(node)}
 	if pool, _ := sy.inventory.PoolOf(ctx, node); pool != nil {
 		owner = pool
 	}
+
 	action += fmt.Sprintf("-%x", crc32.ChecksumIEEE([]byte(n.GetPod())))
 	sy.kube.Events.Eventf(owner, victim, kind, reason, action, "%s",
 		kube.Clip(fmt.Sprintf("pod %s %s: %s; %s", n.GetPod(), what, n.GetEvidence(), n.GetAction())))

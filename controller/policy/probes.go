@@ -42,7 +42,9 @@ func stagedProbes() []stagedProbe {
 			name: "active probe",
 			want: func(d *agentpb.Declared) string {
 				if p := d.GetProbe(); p != nil {
-					return fmt.Sprint("probe with secret ", p.GetSecret(), ", user ", p.GetSocketUser(), ", read ", p.GetRead().AsDuration(), ", write ", p.GetWrite(), " ", p.GetWritePeriod().AsDuration(), ", database ", p.GetDatabase(), ", TLS ", p.GetTls(), ", plans ", p.GetPlans(),
+					return fmt.Sprint("probe with secret ", p.GetSecret(), ", user ", p.GetSocketUser(), ", read ",
+						p.GetRead().AsDuration(), ", write ", p.GetWrite(), " ", p.GetWritePeriod().AsDuration(), ", database ",
+						p.GetDatabase(), ", TLS ", p.GetTls(), ", plans ", p.GetPlans(),
 						", inspect ", p.GetInspect())
 				}
 				return ""
@@ -78,26 +80,34 @@ func loggedIn(a *agentpb.Active) bool {
 
 // stageProbes reverts the probe settings in p that the rollout has not reached yet, and returns how many
 // are pending. inForce is the policy that the agent has applied, or nil if unknown.
-func (ro *rollout) stageProbes(ctx context.Context, node string, p *agentpb.Policy, s *agentpb.StatusReply, inForce *agentpb.Policy) (held int, err error) {
-	known, told := map[string]*agentpb.Instance{}, map[string]*agentpb.Declared{}
+func (ro *rollout) stageProbes(
+	ctx context.Context, node string, p *agentpb.Policy, s *agentpb.StatusReply, inForce *agentpb.Policy,
+) (held int, err error) {
+	known := map[string]*agentpb.Instance{}
+	told := map[string]*agentpb.Declared{}
 	for _, in := range s.GetInstances() {
 		known[in.GetPodUid()] = in
 	}
+
 	for _, d := range inForce.GetInstances() {
 		told[d.GetPodUid()] = d
 	}
+
 	all := stagedProbes()
 	for _, d := range p.GetInstances() {
-		in, was := known[d.GetPodUid()], told[d.GetPodUid()]
+		in := known[d.GetPodUid()]
+		was := told[d.GetPodUid()]
 		if inForce == nil {
 			was = inferDeclaration(d, in)
 		}
+
 		for _, x := range all {
 			t := ro.observeProbe(x, node, d, was, in)
 			wants := x.want(d)
 			if ro.onTrial(t, node, setting{d.GetPolicy(), x.want(was)}) {
 				held++ // requeue soon, because other nodes wait for this canary
 			}
+
 			waits := wants != "" && wants != x.want(was)
 			if waits {
 				pod, err := ro.podOf(ctx, d)
@@ -106,6 +116,7 @@ func (ro *rollout) stageProbes(ctx context.Context, node string, p *agentpb.Poli
 				}
 				waits = !ro.release(t, node, d, wants, pod)
 			}
+
 			ro.mu.Lock()
 			if waits {
 				held++
@@ -150,10 +161,12 @@ func (ro *rollout) observeProbe(x stagedProbe, node string, d, was *agentpb.Decl
 		}
 		ro.probes[x.name] = t
 	}
+
 	if x.want(d) == "" {
 		t.forget(d)
 		return t
 	}
+
 	w := setting{d.GetPolicy(), x.want(was)}
 	first := t.canary[w]
 	switch {
@@ -199,14 +212,18 @@ func (r *probeResults) setCondition(p *v1alpha1.DatabasePolicy) {
 		meta.RemoveStatusCondition(&p.Status.Conditions, v1alpha1.PolicyProbed)
 		return
 	}
-	status, reason := metav1.ConditionTrue, "Probed"
+
+	status := metav1.ConditionTrue
+	reason := "Probed"
 	message := fmt.Sprintf("the active probe works on %d of %d instances", r.working, r.working+r.pending+len(r.failures))
 	switch {
 	case len(r.failures) > 0:
-		status, reason = metav1.ConditionFalse, "ProbeFailing"
+		status = metav1.ConditionFalse
+		reason = "ProbeFailing"
 		message += "; " + strings.Join(kube.ClipList(r.failures, 3), "; ")
 	case r.pending > 0 || r.working == 0:
-		status, reason = metav1.ConditionUnknown, reasonProbePending
+		status = metav1.ConditionUnknown
+		reason = reasonProbePending
 	}
 	meta.SetStatusCondition(&p.Status.Conditions, kube.Condition(v1alpha1.PolicyProbed, status, p.Generation, reason, message))
 }

@@ -76,14 +76,17 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		r.liveness.forget(name)
 		return 0, err
 	}
+
 	pace := r.paceOf(name)
 	if missing := 1 - pace.TokensAt(r.now()); missing > 0 && p.Status.ObservedGeneration == p.Generation {
 		return time.Duration(missing * float64(statusPause)), nil
 	}
+
 	ns, err := r.inventory.Selection.Namespace(ctx, p.Namespace)
 	if err != nil {
 		return 0, err
 	}
+
 	after := p.DeepCopy()
 	again, err := r.describe(ctx, after, ns)
 	if err != nil {
@@ -92,10 +95,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if equality.Semantic.DeepEqual(p.Status, after.Status) {
 		return sooner(again, r.emitWarnings(after)), nil
 	}
+
 	before := p.DeepCopy()
 	if err := r.kube.WriteStatus(ctx, &p, after); err != nil {
 		return 0, err
 	}
+
 	pace.AllowN(r.now(), 1)
 	r.policyEvents(before, after) // only after the write, so that a retry emits no duplicates
 	r.incidentEvents(ctx, before, after)
@@ -113,14 +118,17 @@ func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, n
 	own := inventory.MembersIn(ns, p)
 
 	// The namespace can have another version of p.
-	all := slices.DeleteFunc(ns.Policies(inventory.PodsOf(own)...), func(other v1alpha1.DatabasePolicy) bool { return other.Name == p.Name })
+	all := slices.DeleteFunc(ns.Policies(inventory.PodsOf(own)...),
+		func(other v1alpha1.DatabasePolicy) bool { return other.Name == p.Name })
 	all = append(all, *p)
 
 	lives, again := r.liveness.check(ctx, p, own) // this reads the previous status
 	again = sooner(again, r.checkClients(ctx, p, own))
 	st := &p.Status
 	st.ObservedGeneration = p.Generation
-	st.Matched, st.Ready, st.Instances = int32(len(own)), 0, nil
+	st.Matched = int32(len(own))
+	st.Ready = 0
+	st.Instances = nil
 	bad := inventory.ValidatePolicy(p, all, own)
 	var first *kube.Rejection
 	var probes probeResults
@@ -134,7 +142,8 @@ func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, n
 		if err != nil {
 			return 0, err
 		}
-		row.Database, row.Shard = m.Database, probed[i].Shard
+		row.Database = m.Database
+		row.Shard = probed[i].Shard
 		reported[i].Role = v1alpha1.Role(row.Role)
 		if p.Spec.Probe != nil {
 			in, _ := r.inventory.InstanceOf(p, m) // describeMember has reported a missing instance
@@ -142,9 +151,11 @@ func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, n
 				row.Message = kube.Clip(strings.TrimPrefix(row.Message+"; "+failure, "; "))
 			}
 		}
-		row.State, row.Port = r.inventory.ReportedState(m.Pod).Is, r.liveness.portOf(p, m.Pod.UID)
+		row.State = r.inventory.ReportedState(m.Pod).Is
+		row.Port = r.liveness.portOf(p, m.Pod.UID)
 		if l := lives[m.Pod.UID]; l.Is != "" {
-			row.State, row.Dead = l.Is, l.dead()
+			row.State = l.Is
+			row.Dead = l.dead()
 			row.NodeLost = l.NodeLost || l.Is == v1alpha1.MemberCutOff
 		}
 		if l := lives[m.Pod.UID]; l.suspected {
@@ -162,22 +173,31 @@ func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, n
 	}
 	unlinked := checkGatewayLink(p, ns)
 	if unlinked != nil {
-		first, again = cmp.Or(first, unlinked), cmp.Or(again, resendInterval)
+		first = cmp.Or(first, unlinked)
+		again = cmp.Or(again, resendInterval)
 	}
 	accepted := kube.Condition(v1alpha1.PolicyAccepted, metav1.ConditionTrue, p.Generation, "Accepted", "the policy is valid")
 	applied := kube.Condition(v1alpha1.PolicyApplied, metav1.ConditionTrue, p.Generation, "Applied",
 		fmt.Sprintf("the agents have found all %d instances and applied this policy to them", st.Ready))
 	switch {
 	case bad != nil:
-		accepted.Status, accepted.Reason, accepted.Message = metav1.ConditionFalse, bad.Reason, bad.Message
-		applied.Status, applied.Reason, applied.Message = metav1.ConditionFalse, bad.Reason, bad.Message
+		accepted.Status = metav1.ConditionFalse
+		accepted.Reason = bad.Reason
+		accepted.Message = bad.Message
+		applied.Status = metav1.ConditionFalse
+		applied.Reason = bad.Reason
+		applied.Message = bad.Message
 	case len(own) == 0:
-		applied.Status, applied.Reason, applied.Message = metav1.ConditionFalse, "NoPods", fmt.Sprintf("no pod in namespace %q matches the selector", p.Namespace)
+		applied.Status = metav1.ConditionFalse
+		applied.Reason = "NoPods"
+		applied.Message = fmt.Sprintf("no pod in namespace %q matches the selector", p.Namespace)
 	case first != nil:
-		applied.Status, applied.Reason = metav1.ConditionFalse, first.Reason
+		applied.Status = metav1.ConditionFalse
+		applied.Reason = first.Reason
 		applied.Message = fmt.Sprintf("%d of %d instances are ready; %s", st.Ready, st.Matched, first.Message)
 	case p.Spec.Role != nil && !inventory.AnyHasRole(reported):
-		applied.Status, applied.Reason = metav1.ConditionFalse, inventory.ReasonRoleUnknown
+		applied.Status = metav1.ConditionFalse
+		applied.Reason = inventory.ReasonRoleUnknown
 		applied.Message = "spec.role gives no pod a role: " + inventory.NoPrimary(p, own[0])
 	}
 	meta.SetStatusCondition(&st.Conditions, accepted)
@@ -208,14 +228,17 @@ func (r *Reconciler) describe(ctx context.Context, p *v1alpha1.DatabasePolicy, n
 
 // describeMember returns a pod's entry in the policy's status and, if the instance is not ready, the
 // reason.
-func (r *Reconciler) describeMember(ctx context.Context, p *v1alpha1.DatabasePolicy, all []v1alpha1.DatabasePolicy, m inventory.Member) (v1alpha1.InstanceStatus, *kube.Rejection, error) {
+func (r *Reconciler) describeMember(
+	ctx context.Context, p *v1alpha1.DatabasePolicy, all []v1alpha1.DatabasePolicy, m inventory.Member,
+) (v1alpha1.InstanceStatus, *kube.Rejection, error) {
 	row := v1alpha1.InstanceStatus{
 		Pod: m.Pod.Name, Node: m.Pod.Spec.NodeName, Container: p.Spec.Container, Cluster: m.Cluster, Role: string(m.Role),
 	}
 	in, lacks := r.inventory.InstanceOf(p, m)
 	row.Health, row.Finding = healthOf(r.inventory.WithClients(m.Pod, in.Instance))
 	if lacks == nil {
-		row.Container, row.Role = kube.Clip(in.GetContainer()), cmp.Or(row.Role, kube.Clip(inventory.LastReportedRole(in.Instance)))
+		row.Container = kube.Clip(in.GetContainer())
+		row.Role = cmp.Or(row.Role, kube.Clip(inventory.LastReportedRole(in.Instance)))
 		if in.NumaNode != nil {
 			n := in.GetNumaNode()
 			row.NUMANode = &n
@@ -223,7 +246,8 @@ func (r *Reconciler) describeMember(ctx context.Context, p *v1alpha1.DatabasePol
 		lacks = CheckPlacement(p, in.Instance, m.Pod)
 	}
 	if lacks != nil && lacks.Reason == reasonNotPlaced && r.syncer.rollout.waiting(string(m.Pod.UID)) {
-		lacks = kube.Reject(reasonNotToldYet, "pod %q is waiting for the staged rollout of placement: one node goes first, and the others follow at a few per second after an instance is placed there", m.Pod.Name)
+		lacks = kube.Reject(reasonNotToldYet,
+			"pod %q is waiting for the staged rollout of placement: one node goes first, and the others follow at a few per second after an instance is placed there", m.Pod.Name)
 	}
 	if one := inventory.PolicyOf(all, m.Pod); one == nil || one.Name != p.Name {
 		lacks = kube.Reject("Conflict", "no policy applies to pod %q: it matches several policies, or its policy is invalid", m.Pod.Name)
@@ -240,7 +264,8 @@ func (r *Reconciler) describeMember(ctx context.Context, p *v1alpha1.DatabasePol
 		}
 
 		if lacks != nil && lacks.Reason == reasonNotToldYet && r.syncer.rollout.waiting(string(m.Pod.UID)) {
-			lacks = kube.Reject(reasonNotToldYet, "pod %q is waiting for the staged rollout of probe settings: one node goes first, and the others follow at a few per second after the settings have worked there for %v", m.Pod.Name, provenAfter)
+			lacks = kube.Reject(reasonNotToldYet,
+				"pod %q is waiting for the staged rollout of probe settings: one node goes first, and the others follow at a few per second after the settings have worked there for %v", m.Pod.Name, provenAfter)
 		}
 	}
 	if lacks == nil {
@@ -265,14 +290,18 @@ func CheckPlacement(p *v1alpha1.DatabasePolicy, in *agentpb.Instance, pod *corev
 	case in.GetPlacementError() != "":
 		return kube.Reject(reasonNotPlaced, "pod %q is not placed as its policy specifies: %s", pod.Name, in.GetPlacementError())
 	case in.GetNuma() != inventory.Placement(p):
-		return kube.Reject(reasonNotPlaced, "the agent on node %q has not received the placement of pod %q yet", pod.Spec.NodeName, pod.Name)
+		return kube.Reject(reasonNotPlaced, "the agent on node %q has not received the placement of pod %q yet", pod.Spec.NodeName,
+			pod.Name)
 	}
+
 	switch {
 	case coresOf(p) == "": // the policy does not manage cores that a user assigned manually
 	case in.GetCoresError() != "":
-		return kube.Reject(reasonNotPlaced, "pod %q shares its CPU cores, but its policy requests dedicated cores: %s", pod.Name, in.GetCoresError())
+		return kube.Reject(reasonNotPlaced, "pod %q shares its CPU cores, but its policy requests dedicated cores: %s", pod.Name,
+			in.GetCoresError())
 	case in.GetCores() == "":
-		return kube.Reject(reasonNotPlaced, "the agent on node %q has not received the request for dedicated CPU cores for pod %q yet", pod.Spec.NodeName, pod.Name)
+		return kube.Reject(reasonNotPlaced, "the agent on node %q has not received the request for dedicated CPU cores for pod %q yet",
+			pod.Spec.NodeName, pod.Name)
 	}
 	// With neither an error nor a NUMA node, the machine has only one node or the agent is about to
 	// place the instance. The agent's next status shows which.
@@ -288,11 +317,13 @@ func (r *Reconciler) policyEvents(before, after *v1alpha1.DatabasePolicy) {
 			r.kube.Events.Eventf(after, nil, corev1.EventTypeWarning, "Yielded", v1alpha1.PolicyApplied, "%s", row.Message)
 		}
 	}
+
 	for _, c := range after.Status.Conditions {
 		was := meta.FindStatusCondition(before.Status.Conditions, c.Type)
 		if was != nil && was.Status == c.Status && was.Reason == c.Reason {
 			continue
 		}
+
 		kind := corev1.EventTypeNormal
 		switch {
 		case c.Reason == inventory.ReasonStaticLabel:
@@ -316,12 +347,15 @@ func (r *Reconciler) policyEvents(before, after *v1alpha1.DatabasePolicy) {
 }
 
 // checkApplied rejects a member whose agent has not applied its current policy.
-func (r *Reconciler) checkApplied(ctx context.Context, p *v1alpha1.DatabasePolicy, m inventory.Member, s *agentpb.StatusReply) (*kube.Rejection, error) {
+func (r *Reconciler) checkApplied(
+	ctx context.Context, p *v1alpha1.DatabasePolicy, m inventory.Member, s *agentpb.StatusReply,
+) (*kube.Rejection, error) {
 	node := m.Pod.Spec.NodeName
 	goesBy, refused, err := r.syncer.Applied(ctx, node, s.GetPolicyDigest())
 	if err != nil {
 		return nil, err
 	}
+
 	want := declared(p, m.Pod)
 	for _, d := range goesBy.GetInstances() {
 		if sameTreatment(d, want) {
@@ -339,8 +373,10 @@ func sameTreatment(a, b *agentpb.Declared) bool {
 	if a.GetPodUid() != b.GetPodUid() {
 		return false
 	}
-	a, b = proto.Clone(a).(*agentpb.Declared), proto.Clone(b).(*agentpb.Declared)
-	a.Role, b.Role = "", ""
+	a = proto.Clone(a).(*agentpb.Declared)
+	b = proto.Clone(b).(*agentpb.Declared)
+	a.Role = ""
+	b.Role = ""
 	return proto.Equal(a, b)
 }
 
@@ -353,11 +389,14 @@ func checkAudited(p *v1alpha1.DatabasePolicy, pod *corev1.Pod, in *agentpb.Insta
 		return no
 	}
 	if s.GetProbe().GetMode() == "off" {
-		return kube.Reject("NotAudited", "pod %q is not audited: the statement probe on node %q is off: %s", pod.Name, pod.Spec.NodeName, s.GetProbe().GetDetail())
+		return kube.Reject("NotAudited", "pod %q is not audited: the statement probe on node %q is off: %s", pod.Name, pod.Spec.NodeName,
+			s.GetProbe().GetDetail())
 	}
+
 	for _, c := range s.GetCapabilities() {
 		if c.GetName() == "audit" && !c.GetOk() && len(p.Spec.Statements.Audit) > 0 {
-			return kube.Reject("NotAudited", "the audit log of pod %q is not stored on node %q: %s", pod.Name, pod.Spec.NodeName, c.GetDetail())
+			return kube.Reject("NotAudited", "the audit log of pod %q is not stored on node %q: %s", pod.Name, pod.Spec.NodeName,
+				c.GetDetail())
 		}
 	}
 	if why := hiddenByTLS(p, in); why != "" {
@@ -368,7 +407,8 @@ func checkAudited(p *v1alpha1.DatabasePolicy, pod *corev1.Pod, in *agentpb.Insta
 
 // hiddenByTLS explains why the audit log omits statements that were sent over TLS, or returns "".
 func hiddenByTLS(p *v1alpha1.DatabasePolicy, in *agentpb.Instance) string {
-	audit, text := p.Spec.Statements.Audit, in.GetTlsText()
+	audit := p.Spec.Statements.Audit
+	text := in.GetTlsText()
 	needsText := len(p.Spec.Statements.AuditRules) > 0 ||
 		!slices.Contains(audit, "all") && slices.ContainsFunc(audit, func(a v1alpha1.AuditClass) bool { return a != "session" })
 	if text.GetState() == "on" || !needsText {
@@ -377,6 +417,7 @@ func hiddenByTLS(p *v1alpha1.DatabasePolicy, in *agentpb.Instance) string {
 	if !slices.ContainsFunc(in.GetOperations(), func(o *agentpb.Operation) bool { return o.GetName() == "tls" && o.GetCount() > 0 }) {
 		return ""
 	}
+
 	if state.Engine(p.Spec.Engine).Traits().OpaqueTLS {
 		return "statement text cannot be read inside TLS; set audit: [all] to record each request without its text"
 	}

@@ -27,12 +27,15 @@ func releasedDigest(p *agentpb.Policy) string {
 	if rules := p.GetIsolation(); rules != nil {
 		_ = e.Encode(rules)
 	}
+
 	for _, g := range p.GetGateways() {
 		_ = e.Encode(g)
 	}
+
 	for _, c := range p.GetConflicts() {
 		_ = e.Encode(c)
 	}
+
 	for _, d := range p.GetInstances() {
 		if limits := d.GetLimits(); limits != nil {
 			_ = e.Encode(limits)
@@ -43,6 +46,7 @@ func releasedDigest(p *agentpb.Policy) string {
 		if rules := d.GetFindingRules(); len(rules) > 0 {
 			_ = e.Encode(rules)
 		}
+
 		if inspection := d.GetInspection(); inspection != nil {
 			_ = e.Encode(inspection)
 		}
@@ -52,13 +56,19 @@ func releasedDigest(p *agentpb.Policy) string {
 		if s := d.GetStatements(); len(s.GetAuditRules())+len(s.GetTagKeys())+len(s.GetLeadingComment()) > 0 {
 			_ = e.Encode([]any{s.GetAuditRules(), s.GetTagKeys(), s.GetLeadingComment()})
 		}
+
 		// Encoding strings to a hash cannot fail.
-		content := []string{d.GetNamespace(), d.GetPod(), d.GetPodUid(), d.GetContainer(), d.GetEngine(), d.GetCluster(), d.GetRole(), d.GetPolicy(), d.GetNuma()}
+		content := []string{
+			d.GetNamespace(), d.GetPod(), d.GetPodUid(), d.GetContainer(), d.GetEngine(), d.GetCluster(), d.GetRole(), d.GetPolicy(),
+			d.GetNuma(),
+		}
 		if s := d.GetStatements(); s != nil {
-			content = append(content, fmt.Sprint(s.GetDigestsOff(), s.GetTop(), s.GetNoText(), s.GetSlow().AsDuration()), strings.Join(s.GetAudit(), ","))
+			content = append(content, fmt.Sprint(s.GetDigestsOff(), s.GetTop(), s.GetNoText(), s.GetSlow().AsDuration()),
+				strings.Join(s.GetAudit(), ","))
 			if s.GetFoldNumberedTables() {
 				content = append(content, "fold")
 			}
+
 			omitted := []bool{
 				s.GetTopOmitted(), s.GetSlowOmitted(), s.GetTextOmitted(), s.GetAuditOmitted(), s.GetFoldNumberedTablesOmitted(),
 			}
@@ -68,6 +78,7 @@ func releasedDigest(p *agentpb.Policy) string {
 			if s.GetKeepAgentAudit() {
 				content = append(content, "keep audit")
 			}
+
 			if s.GetTlsTextByDefault() {
 				content = append(content, "tls by default")
 			}
@@ -75,6 +86,7 @@ func releasedDigest(p *agentpb.Policy) string {
 				content = append(content, "tls")
 			}
 		}
+
 		if a := d.GetAutoscale(); a != nil {
 			content = append(content, fmt.Sprint("autoscale ", a.GetShrinkAfter().AsDuration(), a.GetCacheFollows()))
 		}
@@ -84,23 +96,29 @@ func releasedDigest(p *agentpb.Policy) string {
 		if d.GetBursty() {
 			content = append(content, "bursty")
 		}
+
 		if a := d.GetAlerting(); a != nil {
 			content = append(content, fmt.Sprintf("alerting %s %v %v", a.GetGrade(), a.GetLatency().AsDuration(), a.GetTarget()))
 		}
 		if d.GetCores() != "" {
 			content = append(content, "cores "+d.GetCores())
 		}
+
 		for _, x := range d.GetDirectories() {
 			content = append(content, x.GetName(), x.GetPath())
 		}
 		if p := d.GetProbe(); p != nil {
-			asked := []string{p.GetSecret(), p.GetRead().AsDuration().String(), p.GetWrite(), p.GetWritePeriod().AsDuration().String(), p.GetDatabase(), p.GetTls()}
+			asked := []string{
+				p.GetSecret(), p.GetRead().AsDuration().String(), p.GetWrite(), p.GetWritePeriod().AsDuration().String(), p.GetDatabase(),
+				p.GetTls(),
+			}
 			if p.GetSocketUser() != "" {
 				asked = append(asked, p.GetSocketUser())
 			}
 			if p.GetPlans() {
 				asked = append(asked, "plans", "on")
 			}
+
 			if p.GetInspect() {
 				asked = append(asked, "inspect", "on")
 			}

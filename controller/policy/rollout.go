@@ -30,7 +30,8 @@ const (
 	// startupDelay gives a new leader time to learn of rollouts in progress.
 	startupDelay = 10 * time.Second
 	// placedPerSecond and placementBurst limit the rate at which other instances follow the canary.
-	placedPerSecond, placementBurst = 2, 10
+	placedPerSecond = 2
+	placementBurst  = 10
 	// rolloutPoll is the requeue interval of a node that is held back.
 	rolloutPoll = 5 * time.Second
 )
@@ -51,7 +52,8 @@ type rollout struct {
 func (ro *rollout) reset() {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
-	ro.placement, ro.probes = newProgress(), nil
+	ro.placement = newProgress()
+	ro.probes = nil
 }
 
 // progress is the rollout state of one kind of setting. A new leader rebuilds it from the agents'
@@ -97,6 +99,7 @@ func (t *progress) observe(node string, s *agentpb.StatusReply, now time.Time) {
 			t.canary[w] = canary{node, now}
 		}
 	}
+
 	for w, first := range t.canary {
 		if first.node == node && allSpanAllNodes(w, s) {
 			t.canary[w] = canary{node: node}
@@ -140,23 +143,31 @@ func (t *progress) forget(d *agentpb.Declared) {
 
 // stage reverts the placement and probe settings in p that the rollout has not reached yet, and returns
 // how many are pending.
-func (ro *rollout) stage(ctx context.Context, node string, p *agentpb.Policy, s *agentpb.StatusReply, inForce *agentpb.Policy) (held int, err error) {
-	known, told, waits := map[string]*agentpb.Instance{}, map[string]string{}, map[string]bool{}
+func (ro *rollout) stage(
+	ctx context.Context, node string, p *agentpb.Policy, s *agentpb.StatusReply, inForce *agentpb.Policy,
+) (held int, err error) {
+	known := map[string]*agentpb.Instance{}
+	told := map[string]string{}
+	waits := map[string]bool{}
 	for _, in := range s.GetInstances() {
 		known[in.GetPodUid()] = in
 	}
+
 	for _, d := range inForce.GetInstances() {
 		told[d.GetPodUid()] = d.GetNuma()
 	}
+
 	ro.mu.Lock()
 	t := ro.placement
 	t.observe(node, s, ro.now())
 	ro.mu.Unlock()
 	for _, d := range p.GetInstances() {
 		in := known[d.GetPodUid()]
-		if len(s.GetNodes()) < 2 || d.GetNuma() == inventory.PlacementNone || in.GetNuma() == d.GetNuma() || told[d.GetPodUid()] == d.GetNuma() || inPlace(d, in) {
+		if len(s.GetNodes()) < 2 || d.GetNuma() == inventory.PlacementNone || in.GetNuma() == d.GetNuma() ||
+			told[d.GetPodUid()] == d.GetNuma() || inPlace(d, in) {
 			continue
 		}
+
 		pod, err := ro.podOf(ctx, d)
 		if err != nil {
 			return 0, err
@@ -164,14 +175,18 @@ func (ro *rollout) stage(ctx context.Context, node string, p *agentpb.Policy, s 
 		if ro.release(t, node, d, d.GetNuma(), pod) {
 			continue
 		}
+
 		held++
 		waits[d.GetPodUid()] = true
-		d.Numa, d.Cores = cmp.Or(in.GetNuma(), inventory.PlacementNone), "" // dedicated cores require a placement
+		d.Numa = cmp.Or(in.GetNuma(), inventory.PlacementNone)
+		d.Cores = "" // dedicated cores require a placement
 	}
+
 	unprobed, err := ro.stageProbes(ctx, node, p, s, inForce)
 	if err != nil {
 		return 0, err
 	}
+
 	held += unprobed
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
@@ -185,6 +200,7 @@ func (ro *rollout) stage(ctx context.Context, node string, p *agentpb.Policy, s 
 			ro.placement.forget(d)
 		}
 	}
+
 	if held > 0 {
 		p.Digest = digest(p)
 	}
@@ -205,7 +221,8 @@ func (ro *rollout) podOf(ctx context.Context, d *agentpb.Declared) (*corev1.Pod,
 func (ro *rollout) release(t *progress, node string, d *agentpb.Declared, what string, pod *corev1.Pod) bool {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
-	w, now := setting{d.GetPolicy(), what}, ro.now()
+	w := setting{d.GetPolicy(), what}
+	now := ro.now()
 	first := t.canary[w]
 	switch {
 	case t.released[d.GetPodUid()] == what:
@@ -219,6 +236,7 @@ func (ro *rollout) release(t *progress, node string, d *agentpb.Declared, what s
 	default:
 		return false
 	}
+
 	t.released[d.GetPodUid()] = what
 	return true
 }

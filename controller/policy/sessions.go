@@ -14,17 +14,21 @@ func sessionsOf(s *v1alpha1.SessionsSpec) *agentpb.SessionsPolicy {
 	if s == nil {
 		return nil
 	}
+
 	out := &agentpb.SessionsPolicy{LongTransaction: durationpb.New(state.DefaultLongTransaction)}
 	out.LongTransactionOmitted = s.LongTransaction == nil
 	out.LoadMetricsOmitted = s.LoadMetrics == nil
 	if s.LongTransaction != nil {
 		out.LongTransaction = durationpb.New(s.LongTransaction.Duration)
 	}
+
 	for _, d := range s.LoadMetrics {
 		out.LoadMetrics = append(out.LoadMetrics, string(d))
 	}
 	if e := s.Expected; e != nil {
-		out.CheckAccess, out.ExpectedUsers, out.ExpectedNetworks = true, slices.Clone(e.Users), slices.Clone(e.Networks)
+		out.CheckAccess = true
+		out.ExpectedUsers = slices.Clone(e.Users)
+		out.ExpectedNetworks = slices.Clone(e.Networks)
 	}
 	return out
 }

@@ -78,12 +78,14 @@ func shardIncidents(
 	for i := range probed {
 		pods[probed[i].Pod.Name] = &probed[i]
 	}
+
 	for i := range p.Status.ShardStates {
 		c := shardCase{&p.Status.ShardStates[i], p, pods, now}
 		if open := OpenShardIncident(p.Status.Incidents, c.ShardStatus); open != nil && c.continues(open) {
 			ongoing = append(ongoing, *open)
 			continue
 		}
+
 		subject, grace := c.subject()
 		if subject == nil {
 			continue
@@ -92,9 +94,11 @@ func shardIncidents(
 			again = sooner(again, wait)
 			continue
 		}
+
 		in := c.incident(subject)
 		if open := openIncident(p.Status.Incidents, in.Pod, in.Kind); open != nil {
-			open.Cluster, open.Shard = in.Cluster, in.Shard // the shard has a new name
+			open.Cluster = in.Cluster
+			open.Shard = in.Shard // the shard has a new name
 		} else {
 			p.Status.Incidents = append(p.Status.Incidents, in)
 		}
@@ -185,6 +189,7 @@ func (c shardCase) subject() (*v1alpha1.ShardMember, time.Duration) {
 		if down != nil {
 			return down, 0
 		}
+
 		if failed := c.first(c.hasFailed); failed != nil {
 			return failed, primaryGrace
 		}
@@ -210,9 +215,11 @@ func (c shardCase) incident(subject *v1alpha1.ShardMember) v1alpha1.Incident {
 	if c.State == v1alpha1.ShardNoSpareCopy {
 		in.Severity = agentpb.HealthWarning
 	}
+
 	for _, x := range c.expected() {
 		in.Evidence = append(in.Evidence, kube.Clip(c.describe(x)))
 	}
+
 	in.Evidence = in.Evidence[:min(len(in.Evidence), maxEvidence)]
 	return in
 }
@@ -222,6 +229,7 @@ func (c shardCase) title(subject *v1alpha1.ShardMember) string {
 	if c.Name == "" {
 		shard = "cluster " + c.Cluster
 	}
+
 	switch {
 	case c.State == v1alpha1.ShardTwoPrimaries:
 		primaries := c.primaries()
@@ -251,13 +259,15 @@ func (c shardCase) primaries() (pods []string) {
 
 // describe returns a sentence about one member.
 func (c shardCase) describe(x v1alpha1.ShardMember) string {
-	name, m := x.Pod, c.pods[x.Pod]
+	name := x.Pod
+	m := c.pods[x.Pod]
 	if x.Node != "" {
 		name += " on " + x.Node
 	}
 	if x.Pod == c.Primary && x.Copy != v1alpha1.CopyDiverged && c.State != v1alpha1.ShardNoSpareCopy {
 		name += ", the last primary,"
 	}
+
 	switch {
 	case m == nil:
 		return name + " has no pod"
@@ -291,9 +301,11 @@ func addShardHealth(st *v1alpha1.DatabasePolicyStatus) {
 		if in == nil || in.Kind != string(v1alpha1.ShardTwoPrimaries) {
 			continue
 		}
+
 		for j := range st.Instances {
 			if row := &st.Instances[j]; slices.ContainsFunc(s.Members, func(x v1alpha1.ShardMember) bool { return x.Pod == row.Pod }) {
-				row.Health, row.Finding = in.Severity, kube.Clip(fmt.Sprintf("%s (%s)", in.Title, in.Kind))
+				row.Health = in.Severity
+				row.Finding = kube.Clip(fmt.Sprintf("%s (%s)", in.Title, in.Kind))
 			}
 		}
 	}

@@ -50,10 +50,12 @@ type observation struct {
 
 // observe finds a member's symptom, and updates what its record keeps for the time when the agent is lost.
 func (lv *Liveness) observe(p *v1alpha1.DatabasePolicy, m inventory.Member, r *record) observation {
-	pod, engine := m.Pod, state.Engine(p.Spec.Engine)
+	pod := m.Pod
+	engine := state.Engine(p.Spec.Engine)
 	if r.primary && m.Role != v1alpha1.Primary {
 		r.demoted = lv.now()
 	}
+
 	r.primary = m.Role == v1alpha1.Primary
 	young := pod.Status.StartTime != nil && lv.now().Sub(pod.Status.StartTime.Time) < startupGrace
 	o := observation{
@@ -63,11 +65,13 @@ func (lv *Liveness) observe(p *v1alpha1.DatabasePolicy, m inventory.Member, r *r
 	if pod.Status.PodIP == "" || pod.Status.Phase != corev1.PodRunning {
 		return o
 	}
+
 	s, err := lv.agents.Status(pod.Spec.NodeName)
 	if s.Reply == nil || s.NodeSilent {
 		o.symptom = o.withoutAgent(err)
 		return o
 	}
+
 	r.agentSeen = true
 	in := serverIn(s.Reply, pod, engine)
 	if ports := clientPorts(p, in); slices.Contains(ports, uint32(engine.Traits().Port)) {
@@ -75,7 +79,9 @@ func (lv *Liveness) observe(p *v1alpha1.DatabasePolicy, m inventory.Member, r *r
 	} else if len(ports) > 0 {
 		r.port = int32(ports[0])
 	}
-	o.server, o.timedOut = fmt.Sprint(pod.UID, "/", in.GetMainPid()), inventory.ProbeTimesOut(in)
+
+	o.server = fmt.Sprint(pod.UID, "/", in.GetMainPid())
+	o.timedOut = inventory.ProbeTimesOut(in)
 	r.wasUp = r.wasUp || o.ready && in != nil && (p.Spec.Probe == nil || inventory.PassesProbe(in))
 	switch {
 	case o.inTransition, in == nil && o.ready && !r.wasUp:

@@ -83,46 +83,56 @@ func (sy *Syncer) Reconcile(ctx context.Context, node types.NamespacedName) (tim
 	if err := sy.orphans.Collect(ctx, name, s); err != nil {
 		return 0, err
 	}
+
 	sy.announceNeighbors(ctx, name, s.Reply)
 	sy.announceFindings(ctx, name, s.Reply)
 	want, err := sy.Declarations(ctx, name)
 	if err != nil {
 		return 0, err
 	}
+
 	applied, _, err := sy.Applied(ctx, name, s.Reply.GetPolicyDigest())
 	if err != nil {
 		return 0, err
 	}
+
 	held, err := sy.rollout.stage(ctx, name, want, s.Reply, applied)
 	if err != nil {
 		return 0, err
 	}
+
 	var again time.Duration
 	if held > 0 {
 		again = rolloutPoll
 	} else if len(want.GetGateways()) > 0 {
 		again = resendInterval // their links depend on the pods of other nodes
 	}
+
 	o := outcome{has: s.Reply.GetPolicyDigest(), sent: want.GetDigest()}
 	version := s.Reply.GetVersion()
 	if o.has == o.sent && sy.wasDelivered(name, version, want) {
 		sy.recordSent(name, want, o)
 		return again, nil
 	}
+
 	pods := len(want.GetInstances()) + len(want.GetGateways()) + len(want.GetConflicts()) + len(want.GetUnmatchedPods())
 	if o.has == "" && pods == 0 && want.GetLines() == nil {
 		return 0, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
-	_, err = sy.agents.Apply(ctx, name, s.Session, &agentpb.ApplyRequest{Uid: "policy", Desired: &agentpb.ApplyRequest_Policy{Policy: want}})
+	_, err = sy.agents.Apply(ctx, name, s.Session,
+		&agentpb.ApplyRequest{Uid: "policy", Desired: &agentpb.ApplyRequest_Policy{Policy: want}})
 	if err != nil {
-		o.message, o.rejected = fleet.Text(err), !inventory.Unanswered(err)
+		o.message = fleet.Text(err)
+		o.rejected = !inventory.Unanswered(err)
 	}
 	// The policy is resent until it is fully applied, but logged only once.
 	if changed := sy.recordSent(name, want, o); changed {
 		sy.logOutcome(name, want, o)
 	}
+
 	if err == nil {
 		sy.recordDelivery(name, version, want)
 	}
@@ -196,9 +206,11 @@ func (sy *Syncer) recordSent(node string, p *agentpb.Policy, o outcome) bool {
 			is.contents[digest] = old
 		}
 	}
+
 	if sy.sent == nil {
 		sy.sent = map[string]sentPolicies{}
 	}
+
 	sy.sent[node] = is
 	return was.outcome != o
 }

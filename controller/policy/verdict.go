@@ -49,9 +49,11 @@ func (r *record) judge(q question, t testimony) verdict {
 		e.failed = time.Time{}
 		return r.running(q, t)
 	}
+
 	if q.portOnly && len(t.reached()) > 0 && e.failed.IsZero() && e.verdict.suspected {
 		return e.verdict // the result of the last handshake stands
 	}
+
 	is, witnesses := r.failure(q, t)
 	if e.verdict.dead() && (is == e.verdict.Is || len(witnesses) < minWitnesses) {
 		v := e.verdict
@@ -62,6 +64,7 @@ func (r *record) judge(q question, t testimony) verdict {
 		e.failed = time.Time{}
 		return verdict{}
 	}
+
 	e.failed = cmp.Or(e.failed, q.at)
 	v := r.failing(q, t.node, is, witnesses)
 	v.NodeLost = t.node == nodeSilent
@@ -80,7 +83,8 @@ func (r *record) running(q question, t testimony) verdict {
 		return down(v1alpha1.MemberCutOff, cmp.Or(r.episode.verdict.Since, q.at),
 			v.Reason+"; its node is cut off from the control plane")
 	case q.symptom == agentLost, q.symptom == noServer && q.ready: // the agent may be restarting
-		v.suspected, v.Reached = false, true
+		v.suspected = false
+		v.Reached = true
 		if len(t.with(agentpb.ReachAnswered)) > 0 {
 			v.Is = v1alpha1.MemberUp
 		}
@@ -91,11 +95,13 @@ func (r *record) running(q question, t testimony) verdict {
 // failure returns the state that the evidence suggests, or "", and the witnesses that support it. A network policy
 // can drop or refuse a witness's connection, so a failed connection counts only together with other evidence.
 func (r *record) failure(q question, t testimony) (v1alpha1.MemberState, []string) {
-	refused, failed := t.with(agentpb.ReachRefused), t.with(agentpb.ReachRefused, agentpb.ReachUnreachable)
+	refused := t.with(agentpb.ReachRefused)
+	failed := t.with(agentpb.ReachRefused, agentpb.ReachUnreachable)
 	unanswered := t.with(agentpb.ReachSilent)
 	if r.reachable { // connections to a hung server time out once its backlog is full
 		unanswered = t.with(agentpb.ReachSilent, agentpb.ReachUnreachable)
 	}
+
 	switch {
 	case t.node == nodeSilent && (r.agentSeen || r.reachable || !q.ready):
 		return v1alpha1.MemberDead, failed
@@ -115,30 +121,38 @@ func (r *record) failure(q question, t testimony) (v1alpha1.MemberState, []strin
 
 // failing returns the verdict on a server that no witness has reached since episode.failed.
 func (r *record) failing(q question, node nodeState, is v1alpha1.MemberState, witnesses []string) verdict {
-	e, why := r.episode, q.describe(node)
-	lasted, needed := q.at.Sub(e.failed)+timerSlack, checkInterval
+	e := r.episode
+	why := q.describe(node)
+	lasted := q.at.Sub(e.failed) + timerSlack
+	needed := checkInterval
 	switch {
 	case node == nodeSilent:
 		needed = nodeCheckInterval
 	case is == v1alpha1.MemberDead && e.failed.Sub(r.demoted).Abs() < switchoverGrace:
 		needed = switchoverGrace
 	}
+
 	if len(witnesses) < minWitnesses {
 		v := suspect("pod %q may be %s: %s; confirming this requires agents on %d other nodes that can test it",
 			q.pod.Name, is, why, minWitnesses)
-		v.unconfirmed, v.lasting, v.Since = true, lasted >= max(needed, unconfirmedGrace), e.failed
+		v.unconfirmed = true
+		v.lasting = lasted >= max(needed, unconfirmedGrace)
+		v.Since = e.failed
 		v.Lost = v.lasting
 		return v
 	}
+
 	if lasted < needed && !e.verdict.dead() {
 		v := suspect("pod %q may be %s: %s, and no other node has reached it", q.pod.Name, is, why)
 		v.Lost = e.verdict.Lost
 		return v
 	}
+
 	result := "cannot reach it either"
 	if is == v1alpha1.MemberHung {
 		result = "get no reply from it either"
 	}
+
 	return down(is, e.failed, fmt.Sprintf("pod %q has been %s since %s or earlier: %s, and nodes %s %s",
 		q.pod.Name, is, e.failed.UTC().Format(time.RFC3339), why, strings.Join(witnesses, " and "), result))
 }

@@ -18,7 +18,8 @@ import (
 const (
 	// A witness is an agent on another node that tests a server. Up to maxWitnesses are asked, and minWitnesses must
 	// fail before the server counts as down.
-	minWitnesses, maxWitnesses = 2, 3
+	minWitnesses = 2
+	maxWitnesses = 3
 	// reachTimeout is longer than an agent's own timeouts.
 	reachTimeout = 8 * time.Second
 )
@@ -68,15 +69,18 @@ func (t testimony) reached() []string { return t.with(agentpb.ReachAnswered, age
 
 // ask has witnesses test a server and, if its agent is lost, its node.
 func (lv *Liveness) ask(ctx context.Context, q question, candidates []string) testimony {
-	witnesses, node := lv.chooseWitnesses(q, candidates), nodeUntested
+	witnesses := lv.chooseWitnesses(q, candidates)
+	node := nodeUntested
 	var wg sync.WaitGroup
 	if q.symptom == agentLost && lv.Nodes != nil {
 		wg.Go(func() { node = lv.testNode(ctx, q.pod.Spec.NodeName, witnesses) })
 	}
+
 	r := &agentpb.ReachRequest{Address: net.JoinHostPort(q.pod.Status.PodIP, strconv.Itoa(int(q.port))), Server: q.server}
 	if !q.portOnly {
 		r.Protocol = string(q.wire)
 	}
+
 	t := lv.reach(ctx, witnesses, r)
 	wg.Wait()
 	t.node = node
@@ -107,6 +111,7 @@ func (lv *Liveness) testNode(ctx context.Context, node string, witnesses []strin
 	if address == "" {
 		return nodeUntested
 	}
+
 	responds := make(chan bool, 1)
 	go func() { responds <- lv.Nodes.Knock(ctx, address) }()
 	t := lv.reach(ctx, witnesses, &agentpb.ReachRequest{Address: address})
@@ -120,7 +125,8 @@ func (lv *Liveness) testNode(ctx context.Context, node string, witnesses []strin
 }
 
 func (lv *Liveness) reach(ctx context.Context, witnesses []string, r *agentpb.ReachRequest) testimony {
-	replies, errs := make([]*agentpb.ReachReply, len(witnesses)), make([]error, len(witnesses))
+	replies := make([]*agentpb.ReachReply, len(witnesses))
+	errs := make([]error, len(witnesses))
 	kube.Parallelize(len(witnesses), func(i int) { replies[i], errs[i] = lv.agents.Reach(ctx, witnesses[i], r) })
 	t := testimony{outcomes: map[string][]string{}}
 	for i, reply := range replies {

@@ -7,7 +7,10 @@ import (
 )
 
 // A load is steady if at least minSteadySteps of the last recentSteps agree. A step is about ten seconds.
-const recentSteps, minSteadySteps = 6, 3
+const (
+	recentSteps    = 6
+	minSteadySteps = 3
+)
 
 // baselineRate returns the statement rate to expect during the fault. That is the steady load at the start of
 // the fault, so that an earlier burst or idle period does not count. Without one, it is the overall average.
@@ -15,6 +18,7 @@ func baselineRate(before []measure.Step, overall float64) float64 {
 	if len(before) == 0 {
 		return overall
 	}
+
 	recent := before[max(0, len(before)-recentSteps):]
 	last := recent[len(recent)-1].Figures[measure.Rate]
 	differs := func(s measure.Step) bool { return s.Figures[measure.Rate] < last/2 || s.Figures[measure.Rate] > 2*last }

@@ -51,7 +51,10 @@ func (l look) readable(t *testing.T, width int) {
 }
 
 func TestInABrowser(t *testing.T) {
-	const dark, light = "--blink-settings=preferredColorScheme=0", "--blink-settings=preferredColorScheme=1"
+	const (
+		dark  = "--blink-settings=preferredColorScheme=0"
+		light = "--blink-settings=preferredColorScheme=1"
+	)
 	page := pageOf(t, sample())
 	t.Run("on a wide screen", func(t *testing.T) {
 		l := lookAt(t, page, 1280, light)
@@ -78,7 +81,8 @@ func TestInABrowser(t *testing.T) {
 	})
 	t.Run("as it is seen", func(t *testing.T) {
 		dir := t.TempDir()
-		file, shot := filepath.Join(dir, "report.html"), filepath.Join(dir, "report.png")
+		file := filepath.Join(dir, "report.html")
+		shot := filepath.Join(dir, "report.png")
 		require.NoError(t, os.WriteFile(file, []byte(page), 0o600))
 		browser.Run(t, light, "--window-size=1280,2000", "--screenshot="+shot, "file://"+file)
 		f, err := os.Open(shot)

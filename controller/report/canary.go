@@ -33,6 +33,7 @@ func CanaryOf(e *v1alpha1.ChaosExperiment) *Canary {
 	if spec == nil {
 		return nil
 	}
+
 	c := &Canary{Service: spec.Service, CanaryStatus: finalStatus(e)}
 	why := inconclusive(e)
 	if o := spec.Objectives; o != nil {
@@ -46,11 +47,14 @@ func CanaryOf(e *v1alpha1.ChaosExperiment) *Canary {
 			c.Objectives = append(c.Objectives, c.checkLostCommits(*o.MaxLostCommits))
 		}
 	}
+
 	for i := range c.Objectives {
 		if o := &c.Objectives[i]; o.Result == v1alpha1.ObjectiveMet && why != "" {
-			o.Result, o.Message = v1alpha1.ObjectiveUnknown, o.Message+", but "+why
+			o.Result = v1alpha1.ObjectiveUnknown
+			o.Message = o.Message + ", but " + why
 		}
 	}
+
 	switch {
 	case c.has(v1alpha1.ObjectiveMissed), c.HasSplitBrain(), c.stillDown():
 		c.Result = v1alpha1.CanaryResultFailed
@@ -73,7 +77,8 @@ func finalStatus(e *v1alpha1.ChaosExperiment) v1alpha1.CanaryStatus {
 	case s.Phase == v1alpha1.CanaryCompleted:
 		return *s.DeepCopy()
 	default:
-		failed.Pod, failed.Message = s.Pod, cmp.Or(s.Message, "it reported no reason")
+		failed.Pod = s.Pod
+		failed.Message = cmp.Or(s.Message, "it reported no reason")
 	}
 	return failed
 }
@@ -137,13 +142,17 @@ func (c *Canary) checkLostCommits(limit int64) v1alpha1.ObjectiveStatus {
 	o := v1alpha1.ObjectiveStatus{Name: v1alpha1.ObjectiveMaxLostCommits}
 	switch l := c.LostCommits; {
 	case l == nil:
-		o.Result, o.Message = v1alpha1.ObjectiveUnknown, fmt.Sprintf("lost commits were not measured (limit %d)", limit)
+		o.Result = v1alpha1.ObjectiveUnknown
+		o.Message = fmt.Sprintf("lost commits were not measured (limit %d)", limit)
 	case l.Count > limit:
-		o.Result, o.Message = v1alpha1.ObjectiveMissed, fmt.Sprintf("%s lost, above the limit of %d", commits(l.Count), limit)
+		o.Result = v1alpha1.ObjectiveMissed
+		o.Message = fmt.Sprintf("%s lost, above the limit of %d", commits(l.Count), limit)
 	case limit == 0 && c.unprovenZero():
-		o.Result, o.Message = v1alpha1.ObjectiveUnknown, "the canary lost no commit, but "+c.blindSpot()
+		o.Result = v1alpha1.ObjectiveUnknown
+		o.Message = "the canary lost no commit, but " + c.blindSpot()
 	default:
-		o.Result, o.Message = v1alpha1.ObjectiveMet, fmt.Sprintf("%s lost, within the limit of %d", commits(l.Count), limit)
+		o.Result = v1alpha1.ObjectiveMet
+		o.Message = fmt.Sprintf("%s lost, within the limit of %d", commits(l.Count), limit)
 	}
 	return o
 }

@@ -24,7 +24,8 @@ func during(from, to int) v1alpha1.Period {
 func failover() *v1alpha1.ChaosExperiment {
 	ms := func(n time.Duration) metav1.Duration { return metav1.Duration{Duration: n * time.Millisecond} }
 	e := experiment()
-	e.Name, e.Status.Targets = "lost-primary", e.Status.Targets[:1]
+	e.Name = "lost-primary"
+	e.Status.Targets = e.Status.Targets[:1]
 	e.Status.Targets[0].Role = "primary"
 	e.Spec.Canary = &v1alpha1.Canary{Service: "orders-rw", Objectives: &v1alpha1.Objectives{
 		MaxDowntime: new(crdtypes.Duration("30s")), MaxLostCommits: new(int64(12)),
@@ -71,7 +72,9 @@ func lostNone(mode v1alpha1.ReplicationMode) func(*v1alpha1.ChaosExperiment) {
 
 func TestOnlySynchronousReplicationGivesAnRPOOfZero(t *testing.T) {
 	for mode, want := range map[v1alpha1.ReplicationMode]*crdtypes.Duration{
-		v1alpha1.ReplicationSynchronous: new(crdtypes.Duration("0s")), v1alpha1.ReplicationAsynchronous: nil, v1alpha1.ReplicationUnknown: nil,
+		v1alpha1.ReplicationSynchronous:  new(crdtypes.Duration("0s")),
+		v1alpha1.ReplicationAsynchronous: nil,
+		v1alpha1.ReplicationUnknown:      nil,
 	} {
 		e := failover()
 		lostNone(mode)(e)
@@ -126,19 +129,29 @@ func TestVerdictWithACanary(t *testing.T) {
 		"no commit lost, mode unknown": {lostNone(v1alpha1.ReplicationUnknown),
 			[4]string{"Unknown", "Unknown", "Met", "Unknown"}, "the replication mode is unknown"},
 		"no commit lost, older canary": {func(e x) {
-			e.Status.Canary.LostCommits, *e.Spec.Canary.Objectives.MaxLostCommits = &v1alpha1.LostCommits{}, 0
+			e.Status.Canary.LostCommits = &v1alpha1.LostCommits{}
+			*e.Spec.Canary.Objectives.MaxLostCommits = 0
 		},
 			[4]string{"Unknown", "Unknown", "Met", "Unknown"}, "a loss of up to 0.1 s"},
 		"an instance was not checked": {func(e x) { e.Status.Canary.SplitBrain.Unobserved = []string{"orders-1"} },
 			[4]string{"Unknown", "Unknown", "Met", "Met"}, "A split brain is not ruled out: the canary could not check orders-1"},
 		"agent restarted": {cutShort("AgentRestarted"), [4]string{"Unknown", "Unknown", "Unknown", "Unknown"}, "Cut short: after 56s"},
 		"target exited":   {cutShort(ContainerExited), [4]string{"Recovered", "Passed", "Met", "Met"}, "Cut short: after 56s"},
-		"not read back": {func(e x) { e.Status.Canary.LostCommits, e.Status.Canary.Message = nil, "read timed out" },
+		"not read back": {func(e x) {
+			e.Status.Canary.LostCommits = nil
+			e.Status.Canary.Message = "read timed out"
+		},
 			[4]string{"Unknown", "Unknown", "Met", "Unknown"}, "read timed out"},
-		"still down within the limit": {func(e x) { e.Status.Canary.Downtime.Ongoing, e.Status.Canary.LostCommits = true, nil },
+		"still down within the limit": {func(e x) {
+			e.Status.Canary.Downtime.Ongoing = true
+			e.Status.Canary.LostCommits = nil
+		},
 			[4]string{"NotRecovered", "Failed", "Unknown", "Unknown"}, "Writes still failed"},
 		"split brain": {splitBrain, [4]string{"Failed", "Failed", "Met", "Met"}, "Split brain: orders-1 and orders-2"},
-		"canary failed": {func(e x) { e.Status.Canary.Phase, e.Status.Canary.Message = v1alpha1.CanaryFailed, "restarted" },
+		"canary failed": {func(e x) {
+			e.Status.Canary.Phase = v1alpha1.CanaryFailed
+			e.Status.Canary.Message = "restarted"
+		},
 			[4]string{"Unknown", "Unknown", "Unknown", "Unknown"}, "restarted"},
 		"canary vanished": {func(e x) { e.Status.Canary.Phase = v1alpha1.CanaryWriting },
 			[4]string{"Unknown", "Unknown", "Unknown", "Unknown"}, "no result arrived in time"},
@@ -153,7 +166,8 @@ func TestVerdictWithACanary(t *testing.T) {
 			c.change(e)
 			r := reportWith(e, slowed(0))
 			v := r.Status()
-			require.Equal(t, c.want, [4]string{string(v.Outcome), string(v.Canary), string(v.Objectives[0].Result), string(v.Objectives[1].Result)})
+			require.Equal(t, c.want,
+				[4]string{string(v.Outcome), string(v.Canary), string(v.Objectives[0].Result), string(v.Objectives[1].Result)})
 			require.Contains(t, v.Message, c.text)
 			require.Equal(t, name == "split brain", v.SplitBrain)
 			require.NotContains(t, pageOf(t, r), "NaN")

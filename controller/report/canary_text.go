@@ -39,12 +39,14 @@ func (c *Canary) measurements() Section {
 	if c.HasSplitBrain() {
 		add("SPLIT BRAIN", c.splitBrain())
 	}
+
 	add("Write downtime", withDetail(c.downtime(c.writes()), c.downtimeDetail(c.writes())))
 	add("Could not connect", withDetail(c.downtime(c.logins()), c.downtimeDetail(c.logins())))
 	add("Lost commits", withDetail(c.lost(), c.lostDetail()))
 	if mode := c.ReplicationMode(); mode != "" {
 		add("Replication", mode)
 	}
+
 	add("Unknown writes", withDetail(c.unanswered(), c.unansweredDetail()))
 	if !c.HasSplitBrain() {
 		add("Split brain", withDetail(c.splitBrainState(), c.splitBrainDetail()))
@@ -76,6 +78,7 @@ func (c *Canary) latency() Section {
 	if c.Latency == nil {
 		return s
 	}
+
 	for i, l := range []*v1alpha1.LatencySummary{c.Latency.Before, c.Latency.During, c.Latency.After} {
 		period := []string{"Before the fault", "During the fault", "After the fault"}[i]
 		if l == nil || l.Commits == 0 {
@@ -83,7 +86,8 @@ func (c *Canary) latency() Section {
 			continue
 		}
 		s.Rows = append(s.Rows, []string{
-			period, strconv.FormatInt(l.Commits, 10), units.Seconds(l.P50.Seconds()), units.Seconds(l.P99.Seconds()), units.Seconds(l.Max.Seconds()),
+			period, strconv.FormatInt(l.Commits, 10), units.Seconds(l.P50.Seconds()), units.Seconds(l.P99.Seconds()),
+			units.Seconds(l.Max.Seconds()),
 		})
 	}
 	return s
@@ -95,6 +99,7 @@ func (c *Canary) unknownWrites() Section {
 	if u == nil {
 		return s
 	}
+
 	for _, w := range u.Writes {
 		found := "not checked"
 		if w.Committed != nil {
@@ -160,6 +165,7 @@ func (c *Canary) lostDetail() string {
 	if l == nil {
 		return ""
 	}
+
 	text := fmt.Sprintf("of %d acknowledged", c.Acknowledged)
 	if window, known := c.lossWindow(); known && l.Count > 0 {
 		text += fmt.Sprintf("; window of %s, %s", c.Format(window), period(*l.Window))
@@ -220,7 +226,8 @@ func (c *Canary) splitBrainDetail() string {
 	case c.SplitBrain == nil:
 		return ""
 	case c.missedInstance():
-		return "the canary could not check " + strings.Join(clipped(c.SplitBrain.Unobserved), ", ") + " while another instance accepted writes"
+		return "the canary could not check " + strings.Join(clipped(c.SplitBrain.Unobserved), ", ") +
+			" while another instance accepted writes"
 	}
 	return "checked on each instance"
 }
@@ -230,7 +237,8 @@ func (c *Canary) splitBrain() string {
 	var pods []string
 	var total time.Duration
 	for _, p := range c.SplitBrain.Periods {
-		pods, total = append(pods, p.Pods...), total+length(p.Period)
+		pods = append(pods, p.Pods...)
+		total = total + length(p.Period)
 	}
 	slices.Sort(pods)
 	return fmt.Sprintf("%s accepted writes concurrently for %s, starting at %s UTC",

@@ -22,19 +22,24 @@ func (r *Report) addCanary(e *v1alpha1.ChaosExperiment) {
 	if len(r.Clusters) == 1 {
 		r.Clusters[0].useMeasurements(c)
 	}
+
 	for _, o := range r.otherExperiments {
 		if o.To.After(r.Began) && o.From.Before(c.lastRecovery(r.Ended)) {
 			r.missing("Cause of the canary's results: experiment %s affected the same database cluster or node", o.Name)
 		}
 	}
+
 	v := &r.Verdict
 	if c.affected() && v.Outcome != "failed" {
 		v.Clients = Affected
 		// The agents' conclusion stays only if it adds something: a target that did not recover although writes did.
 		if inconclusive(e) == "" && (v.Outcome != "notRecovered" || c.stillDown() || r.recoveredLate()) {
-			v.Outcome, v.Text, v.Recovery = "recovered", "", nil
+			v.Outcome = "recovered"
+			v.Text = ""
+			v.Recovery = nil
 		}
 	}
+
 	switch {
 	case v.Outcome == "failed", c.has(v1alpha1.ObjectiveMissed), c.HasSplitBrain():
 		v.Outcome = "failed"
@@ -59,7 +64,8 @@ func (r *Report) lateRecovery(t *Target) (Recovery, bool) {
 	if !r.conclusive {
 		return Recovery{}, false
 	}
-	rejoined, promoted := c.event(v1alpha1.StepRejoined), c.event(v1alpha1.StepPromotion)
+	rejoined := c.event(v1alpha1.StepRejoined)
+	promoted := c.event(v1alpha1.StepPromotion)
 	stayedPrimary := promoted == nil && t.Role == string(Primary) && c.SplitBrain != nil
 	took := c.lastRecovery(r.Ended).Sub(r.Ended)
 	back := stayedPrimary || rejoined != nil && rejoined.Pod == t.Pod
@@ -88,6 +94,7 @@ func (cl *Cluster) useMeasurements(c *Canary) {
 		cl.RecoveryTime = measured(c.Downtime.Total.Duration, loginInterval,
 			fmt.Sprintf("the canary measured a write downtime of %s through Service %s", c.downtime(c.writes()), c.Service))
 	}
+
 	if window, known := c.lossWindow(); known {
 		cl.DataLoss = measured(window, c.writeGap(), "the canary read its writes back and found "+commits(c.LostCommits.Count)+" lost")
 	} else if c.unprovenZero() {
@@ -100,12 +107,14 @@ func (c *Canary) summary() string {
 	if c.Phase != v1alpha1.CanaryCompleted {
 		return "The canary failed, so write downtime and lost commits are unknown: " + sentenceEnd(c.Message)
 	}
+
 	var parts []string
 	if c.HasSplitBrain() {
 		parts = append(parts, "Split brain: "+c.splitBrain()+".")
 	} else if c.missedInstance() {
 		parts = append(parts, "A split brain is not ruled out: "+c.splitBrainDetail()+".")
 	}
+
 	for _, result := range []v1alpha1.ObjectiveResult{v1alpha1.ObjectiveMissed, v1alpha1.ObjectiveUnknown} {
 		for _, o := range c.Objectives {
 			if o.Result == result {
@@ -114,6 +123,7 @@ func (c *Canary) summary() string {
 			}
 		}
 	}
+
 	switch d := c.Downtime; {
 	case d == nil:
 		parts = append(parts, "Write downtime is unknown.")
@@ -124,9 +134,11 @@ func (c *Canary) summary() string {
 	default:
 		parts = append(parts, "The canary measured "+c.downtime(c.writes())+" of write downtime.")
 	}
+
 	if c.logins().occurred() {
 		parts = append(parts, "New clients could not connect for "+c.downtime(c.logins())+".")
 	}
+
 	switch l := c.LostCommits; {
 	case l == nil:
 		parts = append(parts, "Whether commits were lost is unknown: "+sentenceEnd(cmp.Or(c.Message, "the canary gave no reason")))
@@ -137,6 +149,7 @@ func (c *Canary) summary() string {
 	default:
 		parts = append(parts, "The database lost "+units.Counted(l.Count, "acknowledged commit")+".")
 	}
+
 	if c.Unrecovered && c.LostCommits != nil {
 		parts = append(parts, "The database had not fully recovered: "+sentenceEnd(c.Message))
 	}

@@ -62,6 +62,7 @@ func (t *Target) addDiagnosed(r *Report, all []Diagnosed) {
 			f.Next = "this started with the injected fault. Run `kubectl mooring diagnose` if it continues"
 		}
 
-		t.Findings = append(t.Findings, Finding{Severity: f.Severity, Title: clip(f.Title), Evidence: clipped(f.Evidence), Next: clip(f.Next)})
+		t.Findings = append(t.Findings,
+			Finding{Severity: f.Severity, Title: clip(f.Title), Evidence: clipped(f.Evidence), Next: clip(f.Next)})
 	}
 }

@@ -52,6 +52,7 @@ func (r *Report) observe(pod string, steps []measure.Step) *observation {
 		if s.End() > -time.Minute.Seconds() && s.At < max(r.Lasted, 0.001) {
 			o.used = o.used || s.Figures[measure.Rate] > 0 || s.Figures[measure.RemoteClients] > 0
 		}
+
 		overlaps := func(x Other) bool { return x.From.Before(r.at(s.End())) && x.To.After(r.at(s.At)) }
 		switch {
 		case s.End() <= 0:
@@ -74,7 +75,9 @@ func Extremes(steps []measure.Step, f measure.Figure) (low, high float64, known 
 	low = math.Inf(1)
 	for _, s := range steps {
 		if v, ok := s.Figures[f]; ok {
-			low, high, known = min(low, v), max(high, v), true
+			low = min(low, v)
+			high = max(high, v)
+			known = true
 		}
 	}
 	return low, high, known
@@ -234,7 +237,9 @@ func (o *observation) doubt(t *Target) string {
 	if why := o.fault.blindSpot(); why != "" {
 		return why
 	}
-	before, during := average(o.before), average(o.during)
+
+	before := average(o.before)
+	during := average(o.during)
 	waited := func(w measure.Figure) bool { return during[measure.Waiting+w] > before[measure.Waiting+w]+0.05 }
 	switch {
 	case before[measure.Rate] == 0 || during[measure.Rate] == 0:
@@ -248,6 +253,7 @@ func (o *observation) doubt(t *Target) string {
 	case !o.fault.needsRoundTrip():
 		return ""
 	}
+
 	low, _, baseline := Extremes(o.before, measure.RoundTrip)
 	_, _, measured := Extremes(o.during, measure.RoundTrip)
 	if !baseline || !measured {
@@ -271,14 +277,17 @@ func (o *observation) ofBystander() clientImpact {
 		// A statement that waits for the target takes at least as long as the delay.
 		n.limits[measure.P99] = max(limit, o.fault.delay/2)
 	}
+
 	// After an earlier experiment, the baseline can be minutes old and from a different load.
 	rate, timed := o.latest[measure.Rate]
 	stale := timed && rate < n.rate
 	if stale {
 		n.rate = 0
 	}
+
 	var harms []string
-	whole, wholeHarmed := 0, 0
+	whole := 0
+	wholeHarmed := 0
 	for i := range o.during {
 		s := &o.during[i]
 		harm := o.harm(n, s)
@@ -292,6 +301,7 @@ func (o *observation) ofBystander() clientImpact {
 			}
 		}
 	}
+
 	switch why := o.unmeasured(); {
 	case o.used && len(harms) > 1 && 2*wholeHarmed > whole:
 		return impactf(Affected, "%s", o.worstHarm(n))
@@ -314,7 +324,8 @@ func (r *Report) judgeClients(t *Target, m *Memory) {
 	o := r.observe(t.Pod, t.Steps)
 	found := o.ofTarget(t)
 	r.impacts = append(r.impacts, found)
-	t.Clients, t.ClientsReason = found.impact, clip(found.reason)
+	t.Clients = found.impact
+	t.ClientsReason = clip(found.reason)
 	if t.Recovery.State == Undisturbed && found.impact != Affected {
 		if why := o.unseen(t, m); why != "" {
 			t.Recovery = Recovery{State: Unknown}
@@ -363,7 +374,8 @@ func (o *observation) unseen(t *Target, m *Memory) string {
 
 // lingering names a measure by which clients are still affected in a step, or returns "".
 func (o *observation) lingering(s *measure.Step) string {
-	f, found := o.abnormal([]measure.Step{*s}, measure.RoundTrip, measure.Retransmissions, measure.FailedConnects, measure.Resets, measure.Abandoned)
+	f, found := o.abnormal([]measure.Step{*s}, measure.RoundTrip, measure.Retransmissions, measure.FailedConnects, measure.Resets,
+		measure.Abandoned)
 	if found {
 		return FigureTitle(f)
 	}
@@ -382,6 +394,7 @@ func (r *Report) clients() clientImpact {
 			return r.impacts[i]
 		}
 	}
+
 	i := slices.IndexFunc(r.impacts, func(c clientImpact) bool { return !c.unused })
 	switch {
 	case i < 0:

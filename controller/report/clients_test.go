@@ -16,11 +16,29 @@ import (
 )
 
 func busyFigures() measure.Figures {
-	return measure.Figures{measure.Rate: 8, measure.P99: 0.01, measure.Errors: 0, measure.Connections: 8, measure.RemoteClients: 8, measure.RoundTrip: 0.015, measure.Retransmissions: 0, measure.Resets: 0, measure.FailedConnects: 0}
+	return measure.Figures{
+		measure.Rate:            8,
+		measure.P99:             0.01,
+		measure.Errors:          0,
+		measure.Connections:     8,
+		measure.RemoteClients:   8,
+		measure.RoundTrip:       0.015,
+		measure.Retransmissions: 0,
+		measure.Resets:          0,
+		measure.FailedConnects:  0,
+	}
 }
 
 func unusedFigures() measure.Figures {
-	return measure.Figures{measure.Rate: 0, measure.Errors: 0, measure.Connections: 0, measure.RemoteClients: 0, measure.Retransmissions: 0, measure.Resets: 0, measure.FailedConnects: 0}
+	return measure.Figures{
+		measure.Rate:            0,
+		measure.Errors:          0,
+		measure.Connections:     0,
+		measure.RemoteClients:   0,
+		measure.Retransmissions: 0,
+		measure.Resets:          0,
+		measure.FailedConnects:  0,
+	}
 }
 
 // history has the normal figures, overlaid with changed in the steps that start between from and to seconds after noon.
@@ -31,7 +49,8 @@ func history(normal, changed measure.Figures, from, to int) Memory {
 		if at >= from && at < to {
 			maps.Copy(f, changed)
 		}
-		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps,
+			measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }
@@ -41,7 +60,9 @@ func steady(f measure.Figures) Memory { return history(f, nil, 0, 0) }
 // shortFault returns the report of a fault that lasted 20 seconds on one target.
 func shortFault(fault string, target Memory, beside []Other, others ...Memory) *Report {
 	e := experiment()
-	e.Status.Fault, e.Status.Targets, e.Status.EndedAt = fault, e.Status.Targets[:1], micro(noon.Add(20*time.Second))
+	e.Status.Fault = fault
+	e.Status.Targets = e.Status.Targets[:1]
+	e.Status.EndedAt = micro(noon.Add(20 * time.Second))
 	var bystanders []Bystander
 	for _, m := range others {
 		bystanders = append(bystanders, Bystander{Pod: "orders-0", Node: "n0", Cluster: "orders", Memory: m})
@@ -50,8 +71,11 @@ func shortFault(fault string, target Memory, beside []Other, others ...Memory) *
 }
 
 func TestVerdictOfEveryFaultKind(t *testing.T) {
-	slowNetwork, lossy := measure.Figures{measure.RoundTrip: 0.526}, measure.Figures{measure.Retransmissions: 3}
-	slow, failing, stalled := measure.Figures{measure.P99: 0.5}, measure.Figures{measure.Errors: 2}, measure.Figures{measure.Rate: 0}
+	slowNetwork := measure.Figures{measure.RoundTrip: 0.526}
+	lossy := measure.Figures{measure.Retransmissions: 3}
+	slow := measure.Figures{measure.P99: 0.5}
+	failing := measure.Figures{measure.Errors: 2}
+	stalled := measure.Figures{measure.Rate: 0}
 	groups := []struct {
 		kinds string
 		// harm is how suffering clients show, and quiet is the impact if no figure changes.
@@ -61,7 +85,10 @@ func TestVerdictOfEveryFaultKind(t *testing.T) {
 		{"net-delay net-duplicate", slowNetwork, Unaffected},
 		{"net-reorder net-bandwidth net-impair", slowNetwork, ImpactUnknown},
 		{"net-loss net-corrupt", lossy, ImpactUnknown},
-		{"net-refuse connection-flood port-occupied descriptor-exhaustion thread-limit", measure.Figures{measure.FailedConnects: 2}, ImpactUnknown},
+		{
+			"net-refuse connection-flood port-occupied descriptor-exhaustion thread-limit", measure.Figures{measure.FailedConnects: 2},
+			ImpactUnknown,
+		},
 		{"net-reset process-kill", measure.Figures{measure.Resets: 1}, ImpactUnknown},
 		{"statement-delay statement-error", nil, Affected},
 		{"cpu-burn cpu-throttle memory-load memory-pressure disk-delay disk-throttle query-burst", slow, Unaffected},
@@ -82,7 +109,8 @@ func TestVerdictOfEveryFaultKind(t *testing.T) {
 	for _, kind := range chaos.Kinds() {
 		t.Run(kind.Name, func(t *testing.T) {
 			require.Contains(t, index, kind.Name)
-			g, fault := groups[index[kind.Name]], kind.Name+" delay=500ms"
+			g := groups[index[kind.Name]]
+			fault := kind.Name + " delay=500ms"
 
 			v := shortFault(fault, history(busyFigures(), g.harm, -3, 20), nil).Verdict
 			require.Equal(t, Affected, v.Clients, v.Text)
@@ -136,7 +164,8 @@ func TestClientsAreUnaffectedOnlyWithEvidence(t *testing.T) {
 		return f
 	}
 	const delay = "net-delay delay=500ms"
-	busy, unused := steady(busyFigures()), steady(unusedFigures())
+	busy := steady(busyFigures())
+	unused := steady(unusedFigures())
 	primary := func(changed measure.Figures, from, to int) []Memory {
 		return []Memory{history(busyFigures(), changed, from, to)}
 	}
@@ -147,17 +176,36 @@ func TestClientsAreUnaffectedOnlyWithEvidence(t *testing.T) {
 		want   Impact
 		says   string
 	}{
-		"older agent":          {delay, steady(without(measure.RoundTrip, measure.RemoteClients, measure.Retransmissions)), nil, ImpactUnknown, "was not measured"},
-		"no baseline":          {delay, history(without(measure.RoundTrip), measure.Figures{measure.RoundTrip: 0.5}, -3, 20), nil, ImpactUnknown, "was not measured"},
-		"unread replies":       {delay, steady(without(measure.Errors)), nil, ImpactUnknown, "could not be read"},
-		"delay within noise":   {"net-delay delay=5ms", history(busyFigures(), measure.Figures{measure.RoundTrip: 0.04}, -60, -40), nil, ImpactUnknown, "normal variation"},
-		"no clients at all":    {delay, unused, []Memory{unused}, ImpactUnknown, "no client traffic"},
-		"waiting for a CPU":    {"cpu-burn", history(busyFigures(), measure.Figures{measure.Waiting + "run-queue": 0.5}, 0, 20), nil, ImpactUnknown, "CPU"},
-		"replication is reset": {"net-reset replication", history(busyFigures(), measure.Figures{measure.Resets: 1}, 0, 20), nil, ImpactUnknown, "whose"},
-		"unused replica":       {delay, unused, []Memory{busy}, Unaffected, "orders-1 had no clients"},
-		"unused replica lags":  {delay, history(unusedFigures(), measure.Figures{measure.Lag: 9}, 0, 20), []Memory{busy}, Unaffected, "no clients"},
-		"replica used earlier": {delay, history(unusedFigures(), measure.Figures{measure.Rate: 1}, -110, -90), []Memory{busy}, Unaffected, "no clients"},
-		"replica used lately":  {delay, history(unusedFigures(), measure.Figures{measure.Rate: 0.1}, -30, -20), []Memory{busy}, ImpactUnknown, "too few"},
+		"older agent": {
+			delay, steady(without(measure.RoundTrip, measure.RemoteClients, measure.Retransmissions)), nil, ImpactUnknown,
+			"was not measured",
+		},
+		"no baseline": {
+			delay, history(without(measure.RoundTrip), measure.Figures{measure.RoundTrip: 0.5}, -3, 20), nil, ImpactUnknown,
+			"was not measured",
+		},
+		"unread replies": {delay, steady(without(measure.Errors)), nil, ImpactUnknown, "could not be read"},
+		"delay within noise": {
+			"net-delay delay=5ms", history(busyFigures(), measure.Figures{measure.RoundTrip: 0.04}, -60, -40), nil, ImpactUnknown,
+			"normal variation",
+		},
+		"no clients at all": {delay, unused, []Memory{unused}, ImpactUnknown, "no client traffic"},
+		"waiting for a CPU": {
+			"cpu-burn", history(busyFigures(), measure.Figures{measure.Waiting + "run-queue": 0.5}, 0, 20), nil, ImpactUnknown, "CPU",
+		},
+		"replication is reset": {
+			"net-reset replication", history(busyFigures(), measure.Figures{measure.Resets: 1}, 0, 20), nil, ImpactUnknown, "whose",
+		},
+		"unused replica": {delay, unused, []Memory{busy}, Unaffected, "orders-1 had no clients"},
+		"unused replica lags": {
+			delay, history(unusedFigures(), measure.Figures{measure.Lag: 9}, 0, 20), []Memory{busy}, Unaffected, "no clients",
+		},
+		"replica used earlier": {
+			delay, history(unusedFigures(), measure.Figures{measure.Rate: 1}, -110, -90), []Memory{busy}, Unaffected, "no clients",
+		},
+		"replica used lately": {
+			delay, history(unusedFigures(), measure.Figures{measure.Rate: 0.1}, -30, -20), []Memory{busy}, ImpactUnknown, "too few",
+		},
 		"primary busy earlier": {delay, unused, primary(measure.Figures{measure.Rate: 500}, -120, -40), Unaffected, "no clients"},
 		"noisy primary":        {delay, unused, primary(measure.Figures{measure.P99: 0.1}, -3, 20), Unaffected, "no clients"},
 		"synchronous replica":  {delay, unused, primary(measure.Figures{measure.P99: 0.51}, -3, 20), Affected, "p99 latency on orders-0"},
@@ -176,7 +224,8 @@ func TestClientsAreUnaffectedOnlyWithEvidence(t *testing.T) {
 func TestStalledStatementsAreNotUndisturbed(t *testing.T) {
 	busy := busyFigures()
 	busy[measure.OldestRunning] = 0.01
-	stalled, unused := history(busy, measure.Figures{measure.OldestRunning: 17.5}, 0, 20), steady(unusedFigures())
+	stalled := history(busy, measure.Figures{measure.OldestRunning: 17.5}, 0, 20)
+	unused := steady(unusedFigures())
 	for name, r := range map[string]*Report{
 		"primary of a frozen replica": shortFault("freeze", unused, nil, stalled),
 		"target":                      shortFault("disk-throttle", stalled, nil),
@@ -211,7 +260,8 @@ func TestSlowClientDoesNotHideTheDelayOfAnother(t *testing.T) {
 
 func TestHarmFromAnotherExperimentIsNotAttributed(t *testing.T) {
 	next := []Other{{Name: "next", From: noon.Add(21 * time.Second), To: noon.Add(41 * time.Second)}}
-	r := shortFault("net-delay delay=500ms", steady(unusedFigures()), next, history(busyFigures(), measure.Figures{measure.Rate: 1}, 15, 40))
+	r := shortFault("net-delay delay=500ms", steady(unusedFigures()), next,
+		history(busyFigures(), measure.Figures{measure.Rate: 1}, 15, 40))
 	require.Equal(t, Unaffected, r.Verdict.Clients, r.Verdict.Text)
 }
 
@@ -250,7 +300,13 @@ func TestReplicationConnectionsAreNotClients(t *testing.T) {
 		{Length: length, PeerTraffic: &agentpb.PeerTraffic{}},
 		{Length: length},
 	}}, []string{"10.0.0.2"})
-	require.Equal(t, measure.Figures{measure.RoundTrip: 0.002, measure.Retransmissions: 2, measure.RemoteClients: 5, measure.Resets: 0.5, measure.FailedConnects: 2}, steps[0].Figures)
+	require.Equal(t, measure.Figures{
+		measure.RoundTrip:       0.002,
+		measure.Retransmissions: 2,
+		measure.RemoteClients:   5,
+		measure.Resets:          0.5,
+		measure.FailedConnects:  2,
+	}, steps[0].Figures)
 	require.Empty(t, steps[1].Figures, "not polled")
 	require.Empty(t, steps[2].Figures, "older agent")
 }

@@ -130,7 +130,9 @@ type activity struct {
 // newMember converts an instance's history to the report's time.
 func (r *Report) newMember(m Bystander, steps []measure.Step) Member {
 	x := Member{Pod: m.Pod, Node: m.Node, Missing: clip(m.Missing), cluster: m.Cluster, shard: m.Shard}
-	x.probed, x.probeFailure, x.inGroup = m.Probed, m.ProbeFailure, m.InGroup
+	x.probed = m.Probed
+	x.probeFailure = m.ProbeFailure
+	x.inGroup = m.InGroup
 	for _, t := range m.Roles[:min(maxEvents, len(m.Roles))] {
 		s := RoleStep{At: round(t.Since.Sub(r.Began).Seconds()), Role: t.Role}
 
@@ -167,14 +169,19 @@ func (r *Report) estimateRecovery() {
 		c := &r.Clusters[i]
 		slices.SortStableFunc(c.Members, func(a, b Member) int { return cmp.Compare(a.Pod, b.Pod) })
 		if doubt := c.mixedShards(); doubt != "" {
-			c.RecoveryTime, c.DataLoss = Found{Text: doubt}, Found{Text: doubt}
+			c.RecoveryTime = Found{Text: doubt}
+			c.DataLoss = Found{Text: doubt}
 		} else if c.hasKnownPrimary() {
-			c.RecoveryTime, c.DataLoss = c.withoutPrimary(r), c.estimateDataLoss(r)
+			c.RecoveryTime = c.withoutPrimary(r)
+			c.DataLoss = c.estimateDataLoss(r)
 			c.Failover = c.findFailover()
 		} else {
-			c.RecoveryTime, c.DataLoss = c.withoutAnswers(r), Found{Text: c.whyNoPrimary()}
+			c.RecoveryTime = c.withoutAnswers(r)
+			c.DataLoss = Found{Text: c.whyNoPrimary()}
 		}
-		c.RecoveryTime.Text, c.DataLoss.Text = clip(c.RecoveryTime.Text), clip(c.DataLoss.Text)
+
+		c.RecoveryTime.Text = clip(c.RecoveryTime.Text)
+		c.DataLoss.Text = clip(c.DataLoss.Text)
 		for j := range c.Members {
 			m := &c.Members[j]
 			*m = Member{Pod: m.Pod, Node: m.Node, Roles: m.Roles, Missing: m.Missing}
@@ -214,6 +221,7 @@ func (c *Cluster) whyNoPrimary() string {
 			return fmt.Sprintf("there is no data for %s: %s", m.Pod, m.Missing)
 		}
 	}
+
 	for _, m := range c.Members {
 		if m.probeFailure != "" {
 			return fmt.Sprintf("the active probe of %s is failing (%s)", m.Pod, m.probeFailure)
@@ -231,19 +239,24 @@ func (m *Member) primaryPeriods(r *Report) (certain, possible []span) {
 	if len(m.Roles) == 0 {
 		return nil, []span{{0, r.To}}
 	}
+
 	possible = []span{{math.Inf(-1), m.Roles[0].At}}
 	for i, s := range m.Roles {
-		last, next := r.To, r.To
+		last := r.To
+		next := r.To
 		if i+1 < len(m.Roles) {
-			last, next = m.Roles[i+1].After, m.Roles[i+1].At
+			last = m.Roles[i+1].After
+			next = m.Roles[i+1].At
 		}
 		if s.Role == Primary {
 			certain = append(certain, span{s.At, last})
 		}
+
 		if s.Role == Primary || s.Role == Untold {
 			possible = append(possible, span{s.After, next})
 		}
 	}
+
 	// Clients may be cut off from a primary that its agent reaches.
 	if usual := m.baselineRate(); usual >= 1 {
 		certain = without(certain, m.stallPeriods(r, stalledShare*usual))
@@ -260,7 +273,8 @@ func (m *Member) baselineRate() float64 {
 	var sum, length float64
 	for _, s := range m.steps {
 		if s.to <= 0 && s.rate >= 0 {
-			sum, length = sum+s.rate*(s.to-s.from), length+s.to-s.from
+			sum = sum + s.rate*(s.to-s.from)
+			length = length + s.to - s.from
 		}
 	}
 	return sum / max(length, 1)
@@ -271,8 +285,10 @@ func (c *Cluster) withoutPrimary(r *Report) Found {
 	var certain, possible []span
 	for i := range c.Members {
 		sure, maybe := c.Members[i].primaryPeriods(r)
-		certain, possible = append(certain, sure...), append(possible, maybe...)
+		certain = append(certain, sure...)
+		possible = append(possible, maybe...)
 	}
+
 	most, since, until := gaps(certain, r.To)
 	least, _, _ := gaps(possible, r.To)
 	from := r.at(since).UTC().Format(time.TimeOnly)
@@ -280,10 +296,13 @@ func (c *Cluster) withoutPrimary(r *Report) Found {
 	case most == 0:
 		return Found{Seconds: &most, Text: fmt.Sprintf("%s remained the primary and responded throughout", c.primary(r, r.To))}
 	case until >= r.To && least > 0:
-		return Found{Text: fmt.Sprintf("the outage was still in progress when the report was created; no primary had responded since %s", from)}
+		return Found{
+			Text: fmt.Sprintf("the outage was still in progress when the report was created; no primary had responded since %s", from),
+		}
 	case until >= r.To:
 		return Found{Text: fmt.Sprintf("it is unknown whether any primary answered statements after %s", from)}
 	}
+
 	text := fmt.Sprintf("no responding primary was observed for a period starting at %s", from)
 	if c.wasBlocked(r) {
 		text = fmt.Sprintf("statements on the primary were blocked for a period starting at %s", from)
@@ -294,6 +313,7 @@ func (c *Cluster) withoutPrimary(r *Report) Found {
 	if before, after := c.primary(r, since), c.primary(r, r.To); before != "" {
 		text += fmt.Sprintf("; the primary was %s before and %s afterwards", before, after)
 	}
+
 	for _, m := range c.Members {
 		if len(m.Roles) == 0 {
 			text += "; there is no data for " + m.Pod
@@ -326,7 +346,9 @@ const minStatementsPerStep = 20
 
 // withoutAnswers estimates the RTO as the time in which the whole cluster answered almost no statements.
 func (c *Cluster) withoutAnswers(r *Report) Found {
-	usual, step, least := 0.0, 0.0, math.Inf(1)
+	usual := 0.0
+	step := 0.0
+	least := math.Inf(1)
 	for i := range c.Members {
 		m := &c.Members[i]
 		if !slices.ContainsFunc(m.steps, func(s activity) bool { return s.rate >= 0 }) {
@@ -334,18 +356,22 @@ func (c *Cluster) withoutAnswers(r *Report) Found {
 		}
 		usual += m.baselineRate()
 		for _, s := range m.steps {
-			step, least = max(step, s.to-s.from), min(least, s.to-s.from)
+			step = max(step, s.to-s.from)
+			least = min(least, s.to-s.from)
 		}
 	}
+
 	if usual*least < minStatementsPerStep {
 		return Found{Text: "there were too few statements to measure an outage, and " + c.whyNoPrimary()}
 	}
+
 	var answered []span
 	for i := range c.Members {
 		m := &c.Members[i]
 		stalls := m.stallPeriods(r, max(stalledShare*m.baselineRate(), usual/float64(20*len(c.Members))))
 		answered = append(answered, without([]span{{0, r.To}}, slices.Concat(stalls, m.blockedPeriods(r)))...)
 	}
+
 	stood, since, until := gaps(answered, r.To)
 	switch {
 	case stood == 0 && len(c.Members) > 1:
@@ -354,11 +380,24 @@ func (c *Cluster) withoutAnswers(r *Report) Found {
 		return Found{Text: fmt.Sprintf("statements waited for %s, which can be an outage shorter than a sample, and %s",
 			units.Seconds(c.Members[0].unusualWait()), c.whyNoPrimary())}
 	case stood == 0:
-		return Found{Seconds: &stood, Resolution: step, Text: "the cluster answered statements throughout, sampled every " + units.Seconds(step)}
+		return Found{
+			Seconds:    &stood,
+			Resolution: step,
+			Text:       "the cluster answered statements throughout, sampled every " + units.Seconds(step),
+		}
 	case until >= r.To:
-		return Found{Text: fmt.Sprintf("the outage was still in progress when the report was created; almost no statements were answered after %s", r.at(since).UTC().Format(time.TimeOnly))}
+		return Found{
+			Text: fmt.Sprintf("the outage was still in progress when the report was created; almost no statements were answered after %s",
+				r.at(since).UTC().Format(time.TimeOnly)),
+		}
 	}
-	return Found{Seconds: &stood, Resolution: step, Text: fmt.Sprintf("estimated from the statement rate, sampled every %s: almost no statements were answered from %s", units.Seconds(step), r.at(since).UTC().Format(time.TimeOnly))}
+
+	return Found{
+		Seconds:    &stood,
+		Resolution: step,
+		Text: fmt.Sprintf("estimated from the statement rate, sampled every %s: almost no statements were answered from %s",
+			units.Seconds(step), r.at(since).UTC().Format(time.TimeOnly)),
+	}
 }
 
 // unusualWait returns the longest wait of statements since the fault began, in seconds. It returns 0 unless that is at
@@ -388,6 +427,7 @@ func (c *Cluster) estimateDataLoss(r *Report) Found {
 		if len(m.Roles) == 0 {
 			unheard = m.Pod
 		}
+
 		was := Role("")
 		for _, s := range m.Roles {
 			if s.Role == Primary && was == Replica && s.At > 0 {
@@ -398,6 +438,7 @@ func (c *Cluster) estimateDataLoss(r *Report) Found {
 			}
 		}
 	}
+
 	switch {
 	case len(all) > 0:
 		return slices.MaxFunc(all, func(a, b Found) int { return cmp.Compare(a.sortKey(), b.sortKey()) })
@@ -429,9 +470,11 @@ func (c *Cluster) lagAtPromotion(r *Report, heir *Member, took RoleStep) Found {
 			}
 		}
 	}
+
 	if math.IsInf(change, -1) {
 		change = took.After
 	}
+
 	known := activity{lag: -1}
 	for _, s := range heir.steps {
 		if s.lag >= 0 && s.to <= change {
@@ -441,9 +484,11 @@ func (c *Cluster) lagAtPromotion(r *Report, heir *Member, took RoleStep) Found {
 	if known.lag < 0 {
 		return Found{Text: fmt.Sprintf("the replication lag of %s before its promotion is unknown", heir.Pod)}
 	}
+
 	before := round(change - known.to)
 	return Found{Seconds: &known.lag, Resolution: before,
-		Text: fmt.Sprintf("estimated from replication lag: %s was promoted, and its last known lag was %s, measured %s before the failover", heir.Pod, units.Seconds(known.lag), units.Seconds(before))}
+		Text: fmt.Sprintf("estimated from replication lag: %s was promoted, and its last known lag was %s, measured %s before the failover",
+			heir.Pod, units.Seconds(known.lag), units.Seconds(before))}
 }
 
 // without subtracts the intervals in cut from those in all.
@@ -474,7 +519,8 @@ func gaps(all []span, end float64) (sum, since, until float64) {
 			if sum == 0 {
 				since = at
 			}
-			sum, until = sum+from-at, from
+			sum = sum + from - at
+			until = from
 		}
 		at = max(at, s.to)
 	}

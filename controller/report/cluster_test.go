@@ -22,7 +22,8 @@ func went(usual float64, from, to int, other float64, roles ...any) Memory {
 		if at < 0 && len(roles) > 1 && roles[1] == Replica {
 			f[measure.Lag] = 0.2
 		}
-		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps,
+			measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }
@@ -51,7 +52,10 @@ func TestHowLongAClusterHadNoPrimary(t *testing.T) {
 	}{
 		"a replica takes over": {
 			[]Memory{went(100, 10, 120, 0, -900, Primary, 8, Silent), takesOver, replica}, 21.0, 0.2, 10,
-			[]string{"no primary responded from 12:00:03, for at least 11 s; the primary was orders-0 before and orders-1 afterwards", "orders-1 was promoted, and its last known lag was 200 ms"},
+			[]string{
+				"no primary responded from 12:00:03, for at least 11 s; the primary was orders-0 before and orders-1 afterwards",
+				"orders-1 was promoted, and its last known lag was 200 ms",
+			},
 		},
 		"it is the primary again": {
 			[]Memory{went(100, 10, 20, 0, -900, Primary, 8, Silent, 30, Primary), replica}, 27.0, 0.0, 10,
@@ -74,7 +78,10 @@ func TestHowLongAClusterHadNoPrimary(t *testing.T) {
 		},
 		"nobody takes over": {
 			[]Memory{went(100, 10, 120, 0, -900, Primary, 8, Silent), replica}, nil, nil, 0,
-			[]string{"still in progress when the report was created; no primary had responded since 12:00:03", "the cluster had no primary when the report was created"},
+			[]string{
+				"still in progress when the report was created; no primary had responded since 12:00:03",
+				"the cluster had no primary when the report was created",
+			},
 		},
 		"the agent of its node was lost, too": {
 			[]Memory{went(100, 0, 0, 0, 50, Replica), takesOver, replica}, 24.0, 0.2, 24,
@@ -85,12 +92,18 @@ func TestHowLongAClusterHadNoPrimary(t *testing.T) {
 			[]string{"it is unknown whether any primary answered statements after 12:00:03", "it is unknown whether orders-1 was promoted"},
 		},
 		"nobody knew how far it was behind": {
-			[]Memory{went(100, 10, 120, 0, -900, Primary, 8, Silent), {Begin: noon.Add(-time.Hour), Steps: replica.Steps[23:], Roles: takesOver.Roles}}, 21.0, nil, 10,
+			[]Memory{
+				went(100, 10, 120, 0, -900, Primary, 8, Silent),
+				{Begin: noon.Add(-time.Hour), Steps: replica.Steps[23:], Roles: takesOver.Roles},
+			}, 21.0, nil, 10,
 			[]string{"the replication lag of orders-1 before its promotion is unknown"},
 		},
 		"no probe, one instance": {
 			[]Memory{went(100, 0, 30, 0)}, 30.0, nil, 10,
-			[]string{"estimated from the statement rate, sampled every 10 s: almost no statements were answered from 12:00:00", "set `probe` in the DatabasePolicy"},
+			[]string{
+				"estimated from the statement rate, sampled every 10 s: almost no statements were answered from 12:00:00",
+				"set `probe` in the DatabasePolicy",
+			},
 		},
 		"no probe, and replicas that answer": {
 			[]Memory{went(100, 0, 30, 0), went(50, 0, 0, 0)}, nil, nil, 0, []string{"set `probe` in the DatabasePolicy"},
@@ -99,7 +112,8 @@ func TestHowLongAClusterHadNoPrimary(t *testing.T) {
 			[]Memory{went(100, 0, 30, 0), went(50, 10, 60, 0), went(0, 0, 0, 0)}, 20.0, nil, 10, []string{"answered from 12:00:10"},
 		},
 		"no probe, and an agent that is gone": {
-			[]Memory{went(100, 0, 30, 0), {Missing: "its agent is gone"}}, nil, nil, 0, []string{"there is no data for orders-1: its agent is gone"},
+			[]Memory{went(100, 0, 30, 0), {Missing: "its agent is gone"}}, nil, nil, 0,
+			[]string{"there is no data for orders-1: its agent is gone"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -112,6 +126,7 @@ func TestHowLongAClusterHadNoPrimary(t *testing.T) {
 					require.InDelta(t, want, *f.Seconds, 1e-9, f.Text)
 				}
 			}
+
 			require.InDelta(t, c.within, got.RecoveryTime.Resolution, 1e-9, got.RecoveryTime.Text)
 			for _, s := range c.says {
 				require.Contains(t, got.RecoveryTime.Text+"; "+got.DataLoss.Text, s)
@@ -122,7 +137,9 @@ func TestHowLongAClusterHadNoPrimary(t *testing.T) {
 
 func TestAChangeOfRoleIsInTheTimeline(t *testing.T) {
 	_, texts := outline(t, pageOf(t, sample()))
-	for _, says := range []string{"orders-0 stopped responding to the agent", "orders-1 reported the primary role", "orders-0 reported the replica role"} {
+	for _, says := range []string{
+		"orders-0 stopped responding to the agent", "orders-1 reported the primary role", "orders-0 reported the replica role",
+	} {
 		require.Contains(t, texts, says)
 	}
 }

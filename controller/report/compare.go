@@ -59,10 +59,12 @@ func (r *Report) worst(f measure.Figure, up bool) string {
 	if f == measure.Errors && slices.ContainsFunc(r.Targets, func(t Target) bool { return t.ErrorsUnknown != "" }) {
 		return "unknown"
 	}
+
 	t := r.MostAffected(f, up)
 	if t == nil {
 		return "not measured"
 	}
+
 	text := f.Text(t.Before) + " → " + f.Text(t.During)
 	if before := t.Before[f]; before > 0 {
 		text += fmt.Sprintf(" (×%s)", units.Number(t.During[f]/before))
@@ -81,12 +83,14 @@ func (r *Report) MostAffected(f measure.Figure, up bool) *Target {
 		if !known || !measured {
 			continue
 		}
+
 		by := during - before
 		if !up {
 			by = -by
 		}
 		if worst == nil || by > hurt {
-			worst, hurt = t, by
+			worst = t
+			hurt = by
 		}
 	}
 	return worst

@@ -44,7 +44,8 @@ func serving(before, during, after float64, roles ...any) Memory {
 		if f[measure.Rate] > 0 {
 			f[measure.P99] = 0.01
 		}
-		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps,
+			measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }

@@ -19,7 +19,8 @@ func Interrupted(e *v1alpha1.ChaosExperiment) bool {
 // addEarlyEnd keeps the verdict from claiming that the databases tolerate the whole fault. The verdict of an
 // aborted or failed experiment already starts with that phase's cause.
 func (r *Report) addEarlyEnd(e *v1alpha1.ChaosExperiment) {
-	r.CutShort, r.Interrupted = earlyEnd(e), Interrupted(e)
+	r.CutShort = earlyEnd(e)
+	r.Interrupted = Interrupted(e)
 	if r.CutShort == "" || e.Status.Phase != v1alpha1.ExperimentRecovered {
 		return
 	}

@@ -67,6 +67,7 @@ func (t *Target) wasDeposed(r *Report, m *Memory) bool {
 }
 
 func deposed(t *Target, _ *Report) *Finding {
-	return &Finding{warning, "The instance lost the primary role, so its clients moved to another", t.Changed(measure.Rate, measure.Connections),
+	return &Finding{warning, "The instance lost the primary role, so its clients moved to another",
+		t.Changed(measure.Rate, measure.Connections),
 		"compare the recovery time (RTO) and the data loss (RPO) of its shard with your objectives"}
 }

@@ -13,7 +13,8 @@ func TestTheHeadlineGivesTheFailover(t *testing.T) {
 	drill := func(target, other Memory) *Report {
 		e := experiment()
 		e.Status.Targets = e.Status.Targets[:1]
-		e.Status.Targets[0].Pod, e.Status.Targets[0].Role = "orders-0", string(Primary)
+		e.Status.Targets[0].Pod = "orders-0"
+		e.Status.Targets[0].Role = string(Primary)
 		remember := func(*v1alpha1.ChaosTargetStatus) Memory { return target }
 		return New(e, noon, nil, remember, Bystander{Pod: "orders-1", Cluster: "orders", Memory: other})
 	}

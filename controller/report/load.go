@@ -35,7 +35,9 @@ func (t *Target) explainByLoad(f *Finding, injected fault) bool {
 	if t.Before[measure.Rate] <= 0 || figures[measure.Rate] <= 0 {
 		return false
 	}
-	before, during := t.Before.Interval(), figures.Interval()
+
+	before := t.Before.Interval()
+	during := figures.Interval()
 	added := func(class state.WaitClass) float64 {
 		return max(0, during.Waits().Of(class).Seconds()/figures[measure.Rate]-before.Waits().Of(class).Seconds()/t.Before[measure.Rate])
 	}
@@ -43,14 +45,17 @@ func (t *Target) explainByLoad(f *Finding, injected fault) bool {
 	for _, class := range state.WaitClasses() {
 		total += added(class)
 	}
+
 	class := slices.MaxFunc(state.WaitClasses(), func(a, b state.WaitClass) int { return cmp.Compare(added(a), added(b)) })
 	if added(class) <= total/2 {
 		return false
 	}
+
 	evidence := fmt.Sprintf("%.0f%% of the added time per statement: %s", 100*added(class)/total, class.Label())
 	if during.Estimated() && class != state.WaitUnattributed {
 		evidence += " (" + state.EstimatedNote + ")"
 	}
+
 	f.Evidence = append(f.Evidence, evidence)
 	// Prefer a more specific cause. Sessions also sleep or queue while they wait for a task that lacks a
 	// resource, and run-queue time includes throttling.
@@ -61,10 +66,13 @@ func (t *Target) explainByLoad(f *Finding, injected fault) bool {
 		(class == state.WaitAsleep || class == state.WaitQueued) && (throttled || grew("fsync") || grew("io")) {
 		return false
 	}
+
 	if injected.causesClass(class) {
 		advice = ownFaultAdvice
 	}
-	f.Title, f.Next = f.Title+": "+class.Label(), advice
+
+	f.Title = f.Title + ": " + class.Label()
+	f.Next = advice
 	return true
 }
 

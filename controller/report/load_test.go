@@ -25,11 +25,16 @@ func splitReport(during *agentpb.TimeSplit) *Report {
 			TimeSplit: &agentpb.TimeSplit{Cpu: durationpb.New(time.Second)},
 		}
 		if i >= 0 && i < 6 {
-			s.P99, s.TimeSplit, s.Abandoned = durationpb.New(time.Second), during, 5
+			s.P99 = durationpb.New(time.Second)
+			s.TimeSplit = during
+			s.Abandoned = 5
 		}
 		h.Steps = append(h.Steps, s)
 	}
-	return New(experiment(), noon.Add(3*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return Memory{Steps: measure.Steps(h)} })
+
+	return New(experiment(), noon.Add(3*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory {
+		return Memory{Steps: measure.Steps(h)}
+	})
 }
 
 func TestAReportShowsWhereTheTimeWent(t *testing.T) {

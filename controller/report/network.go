@@ -21,15 +21,20 @@ func addNetwork(s *measure.Step, t *agentpb.PeerTraffic, members []string) {
 	if t == nil || s.Seconds <= 0 {
 		return
 	}
+
 	f := s.Figures
 	if t.Resets != nil {
-		f[measure.Resets], f[measure.FailedConnects] = float64(t.GetResets())/s.Seconds, float64(t.GetFailedConnects())/s.Seconds
+		f[measure.Resets] = float64(t.GetResets()) / s.Seconds
+		f[measure.FailedConnects] = float64(t.GetFailedConnects()) / s.Seconds
 	}
+
 	polled := t.GetPolled().AsDuration().Seconds()
 	if polled <= 0 {
 		return
 	}
-	f[measure.RemoteClients], f[measure.Retransmissions] = 0, 0
+
+	f[measure.RemoteClients] = 0
+	f[measure.Retransmissions] = 0
 	for _, p := range t.GetPeers() {
 		if slices.Contains(members, p.GetAddress()) {
 			continue

@@ -107,7 +107,8 @@ func (o *observation) fell(n normal) string {
 		return known && rate < n.rate
 	}
 
-	lowest, exact := math.Inf(1), false
+	lowest := math.Inf(1)
+	exact := false
 	for _, s := range o.outage(low) {
 		rate, known := answeredRate(s.Figures)
 		if known && (rate < lowest || rate == lowest && !exact) {
@@ -243,7 +244,10 @@ func (m *Member) blockedPeriods(r *Report) (periods []span) {
 // timeoutPeriods finds statements that block until their clients cancel them. The server then replies, so they only
 // show as a latency of seconds throughout a fault that slows nothing down.
 func (m *Member) timeoutPeriods(r *Report) []span {
-	const minTimeout, minFactor = 1, 20
+	const (
+		minTimeout = 1
+		minFactor  = 20
+	)
 
 	var usual, end float64
 	var whole int

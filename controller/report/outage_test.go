@@ -39,7 +39,8 @@ func cutOff(offset, outage int) Memory {
 			f[measure.Retransmissions] = 2
 			delete(f, measure.P99)
 		}
-		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(start) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps,
+			measure.Measured{Start: noon.Add(time.Duration(start) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }

@@ -29,7 +29,8 @@ func Reach(e *v1alpha1.ChaosExperiment, beside []Other) time.Time {
 
 // quiet reports whether a step overlaps neither another experiment nor the recovery period after it.
 func (r *Report) quiet(s *measure.Step) bool {
-	from, to := r.at(s.At), r.at(s.End())
+	from := r.at(s.At)
+	to := r.at(s.End())
 	for _, o := range r.otherExperiments {
 		if o.From.Before(to) && o.To.Add(BackWithin).After(from) {
 			return false

@@ -21,7 +21,8 @@ func broken(spans ...span) Memory {
 				f[measure.P99] = 0.2
 			}
 		}
-		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
+		m.Steps = append(m.Steps,
+			measure.Measured{Start: noon.Add(time.Duration(at) * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 	}
 	return m
 }
@@ -36,9 +37,11 @@ func TestBaselineExcludesOtherExperiments(t *testing.T) {
 		want    RecoveryState
 		missing string
 	}{
-		"one shortly before":            {broken(span{-100, -70}, span{0, 60}), []Other{other(-100, -80)}, Recovered, ""},
-		"one until it began":            {broken(span{-200, 0}, span{0, 60}), []Other{other(-200, 0)}, Recovered, ""},
-		"others all the time":           {broken(span{-600, 60}), []Other{other(-900, -300), other(-280, -20)}, Unknown, "Baseline of orders-1"},
+		"one shortly before": {broken(span{-100, -70}, span{0, 60}), []Other{other(-100, -80)}, Recovered, ""},
+		"one until it began": {broken(span{-200, 0}, span{0, 60}), []Other{other(-200, 0)}, Recovered, ""},
+		"others all the time": {
+			broken(span{-600, 60}), []Other{other(-900, -300), other(-280, -20)}, Unknown, "Baseline of orders-1",
+		},
 		"one as soon as it was over":    {broken(span{0, 140}), []Other{other(65, 130)}, Unknown, "Recovery of orders-1: experiment first"},
 		"a later one that was brief":    {broken(span{0, 140}), []Other{other(62, 70)}, Unknown, "Recovery of orders-1: experiment first"},
 		"one side by side":              {broken(span{0, 140}), []Other{other(0, 61)}, NotYet, ""},
@@ -64,7 +67,9 @@ func TestBaselineExcludesOtherExperiments(t *testing.T) {
 func TestAReportReachesBackPastOthers(t *testing.T) {
 	e := experiment()
 	require.Equal(t, noon.Add(-2*time.Minute), Reach(e, nil))
-	require.Equal(t, noon.Add(-2*time.Minute), Reach(e, []Other{{"long ago", noon.Add(-time.Hour), noon.Add(-50 * time.Minute)}, {"later", noon.Add(time.Minute), noon.Add(2 * time.Minute)}}))
+	require.Equal(t, noon.Add(-2*time.Minute), Reach(e, []Other{
+		{"long ago", noon.Add(-time.Hour), noon.Add(-50 * time.Minute)}, {"later", noon.Add(time.Minute), noon.Add(2 * time.Minute)},
+	}))
 	require.Equal(t, noon.Add(-10*time.Minute), Reach(e, []Other{{"before", noon.Add(-4 * time.Minute), noon.Add(-150 * time.Second)}}))
 }
 

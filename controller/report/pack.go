@@ -33,10 +33,12 @@ func (r *Report) Pack(writePage func(*Report, io.Writer) error) (whole, fits map
 		if err != nil {
 			return nil, nil, fmt.Errorf("pack JSON: %w", err)
 		}
+
 		page, err := zip(z, func(w io.Writer) error { return writePage(r, w) })
 		if err != nil {
 			return nil, nil, fmt.Errorf("pack page: %w", err)
 		}
+
 		fits = map[string][]byte{JSONKey: data, HTMLKey: page}
 		if whole == nil {
 			whole = fits
@@ -52,6 +54,7 @@ func (r *Report) Pack(writePage func(*Report, io.Writer) error) (whole, fits map
 			r.Targets[0].Steps = nil
 			continue
 		}
+
 		r.missing("%d of %d targets: omitted to fit the report into a ConfigMap", len(r.Targets)-len(r.Targets)/2, len(r.Targets))
 		r.Targets = r.Targets[:len(r.Targets)/2]
 	}
@@ -85,6 +88,7 @@ func Unpack(data map[string][]byte, key string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out, err := io.ReadAll(z)
 	if err != nil {
 		return nil, fmt.Errorf("unpack %s: %w", key, err)
@@ -110,6 +114,7 @@ func decode[T any](data map[string][]byte, versionOf func(*T) int) (*T, error) {
 	if n := bytes.Count(text, []byte{','}); n > maxParts {
 		return nil, fmt.Errorf("read report: the report has %d parts, but the maximum is %d", n, maxParts)
 	}
+
 	var r T
 	if err := json.Unmarshal(text, &r); err != nil {
 		return nil, fmt.Errorf("read report: %w", err)

@@ -47,7 +47,10 @@ func pageOf(t require.TestingT, r *Report) string {
 
 // hostile is any text, with pieces that end an attribute, an element or a script.
 func hostile() *rapid.Generator[string] {
-	pieces := []string{"<script>alert(1)</script>", "\"><img src=x onerror=alert(1)>", "'", "</title>", "</style>", "-->", "<!--", "{{.}}", "&lt;", "javascript:", "\x00", "\xff", "<svg onload=x>", "]]>"}
+	pieces := []string{
+		"<script>alert(1)</script>", "\"><img src=x onerror=alert(1)>", "'", "</title>", "</style>", "-->", "<!--", "{{.}}", "&lt;",
+		"javascript:", "\x00", "\xff", "<svg onload=x>", "]]>",
+	}
 	return rapid.Custom(func(t *rapid.T) string {
 		return rapid.String().Draw(t, "any") + rapid.SampledFrom(pieces).Draw(t, "piece") + rapid.String().Draw(t, "more")
 	})
@@ -63,18 +66,35 @@ func TestNoTextBreaksOutOfThePage(t *testing.T) {
 		require.NotContains(t, what, " on")
 		require.NotContains(t, []string{"a href", "img src", "link href", "use href"}, what, "the page needs another file")
 	}
+
 	rapid.Check(t, func(t *rapid.T) {
 		text := func() string { return hostile().Draw(t, "text") }
 		e := experiment()
-		e.Name, e.Namespace, e.Spec.Target.Policy, e.Spec.Target.Cluster = text(), text(), text(), text()
-		e.Status.Fault, e.Status.Conditions[0].Message = text(), text()
+		e.Name = text()
+		e.Namespace = text()
+		e.Spec.Target.Policy = text()
+		e.Spec.Target.Cluster = text()
+		e.Status.Fault = text()
+		e.Status.Conditions[0].Message = text()
 		for i := range e.Status.Targets {
 			x := &e.Status.Targets[i]
-			x.Pod, x.Node, x.Role, x.Cluster, x.Reason, x.Message = text(), text(), text(), text(), text(), text()
-			x.Changes, x.Residue = []string{text()}, []string{text()}
+			x.Pod = text()
+			x.Node = text()
+			x.Role = text()
+			x.Cluster = text()
+			x.Reason = text()
+			x.Message = text()
+			x.Changes = []string{text()}
+			x.Residue = []string{text()}
 		}
-		e.Spec.Scenario = &v1alpha1.Scenario{Template: text(), Guidance: v1alpha1.Guidance{Proves: text(), Expect: text(), Emergency: []string{"`" + text() + "`", text()}}}
-		e.Status.Guards = []crdtypes.GuardStatus{{Pod: text(), Figure: crdtypes.GuardFigure(text()), Limit: text(), Worst: text(), Broken: true}}
+
+		e.Spec.Scenario = &v1alpha1.Scenario{
+			Template: text(),
+			Guidance: v1alpha1.Guidance{Proves: text(), Expect: text(), Emergency: []string{"`" + text() + "`", text()}},
+		}
+		e.Status.Guards = []crdtypes.GuardStatus{
+			{Pod: text(), Figure: crdtypes.GuardFigure(text()), Limit: text(), Worst: text(), Broken: true},
+		}
 		m := slowed(1)
 		m.Roles = turns(-900, Primary, 10, Replica)
 		m.Steps[14].Codes = map[string]uint64{text(): 99}
@@ -93,8 +113,10 @@ func TestThePageSaysWhoAskedAndWhoApproved(t *testing.T) {
 }
 
 func TestTwoRunsAreInOneChart(t *testing.T) {
-	once, again := sample(), sample()
-	again.Lasted, again.To = 120, again.To+60
+	once := sample()
+	again := sample()
+	again.Lasted = 120
+	again.To = again.To + 60
 	again.Targets[0].During[measure.P99] *= 2
 	var b strings.Builder
 	require.NoError(t, Pages.Beside("monday", "<b>tuesday", once, again).Render(&b))
@@ -103,7 +125,8 @@ func TestTwoRunsAreInOneChart(t *testing.T) {
 	require.Contains(t, texts, "Statements per second\nfirst run\nsecond run\n")
 	require.Contains(t, texts, "duration\n60 s\n2 min\n")
 	require.Contains(t, texts, "+2 min", "the chart has room for the longer one")
-	require.Equal(t, 2*6, strings.Count(b.String(), "<path"), "both runs have a line in each of the nine charts but the three of the network")
+	require.Equal(t, 2*6, strings.Count(b.String(), "<path"),
+		"both runs have a line in each of the nine charts but the three of the network")
 }
 
 func TestTextsAreShownAsTheyAre(t *testing.T) {
@@ -116,9 +139,13 @@ func TestTextsAreShownAsTheyAre(t *testing.T) {
 func TestThePageHasTheEmergencyPlan(t *testing.T) {
 	elements, texts := outline(t, pageOf(t, sample()))
 	require.True(t, elements["ol"])
-	for _, says := range []string{"The application bears slow replicas.", "Statements take longer and succeed.", "Emergency steps", "\nkubectl mooring chaos abort NAME\n", "Read from the primary."} {
+	for _, says := range []string{
+		"The application bears slow replicas.", "Statements take longer and succeed.", "Emergency steps",
+		"\nkubectl mooring chaos abort NAME\n", "Read from the primary.",
+	} {
 		require.Contains(t, texts, says)
 	}
+
 	e := experiment()
 	e.Spec.Scenario = nil
 	_, texts = outline(t, pageOf(t, New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return Memory{} })))
@@ -136,7 +163,9 @@ func TestAnyFiguresCanBeDrawn(t *testing.T) {
 		value := rapid.OneOf(rapid.Float64(), rapid.Just(math.Inf(1)), rapid.Just(math.NaN()), rapid.Just(0.0))
 		for range rapid.IntRange(0, 20).Draw(t, "steps") {
 			s := measure.Step{Seconds: rapid.Float64Range(0, 1e5).Draw(t, "length"), Figures: measure.Figures{}}
-			for _, f := range []measure.Figure{measure.Rate, measure.P50, measure.P99, measure.Errors, measure.Lag, measure.CPU, measure.MemoryInUse} {
+			for _, f := range []measure.Figure{
+				measure.Rate, measure.P50, measure.P99, measure.Errors, measure.Lag, measure.CPU, measure.MemoryInUse,
+			} {
 				if rapid.Bool().Draw(t, "known") {
 					s.Figures[f] = value.Draw(t, string(f))
 				}
@@ -144,10 +173,13 @@ func TestAnyFiguresCanBeDrawn(t *testing.T) {
 			start := noon.Add(time.Duration(rapid.IntRange(-1e5, 1e5).Draw(t, "start")) * time.Second)
 			m.Steps = append(m.Steps, measure.Measured{Start: start, Step: s})
 		}
+
 		for range rapid.IntRange(0, 5).Draw(t, "roles") {
 			at := func(name string) time.Time { return noon.Add(time.Duration(rapid.Int64().Draw(t, name))) }
-			m.Roles = append(m.Roles, Turn{at("since"), at("after"), rapid.SampledFrom([]Role{Primary, Replica, NoRole, Silent, Untold}).Draw(t, "role")})
+			m.Roles = append(m.Roles,
+				Turn{at("since"), at("after"), rapid.SampledFrom([]Role{Primary, Replica, NoRole, Silent, Untold}).Draw(t, "role")})
 		}
+
 		r := New(experiment(), noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
 		_, err := json.Marshal(r)
 		require.NoError(t, err)

@@ -25,7 +25,8 @@ func withAbsence(steps []measure.Step) []measure.Step {
 	for i, s := range steps {
 		if i > 0 && s.At > 0 && s.At-steps[i-1].End() > longStep.Seconds() {
 			gone := absentStep(steps[i-1].End(), s.At, &s)
-			gone.Restarts, s.Restarts = s.Restarts, 0
+			gone.Restarts = s.Restarts
+			s.Restarts = 0
 			out = append(out, gone)
 		}
 		out = append(out, s)
@@ -90,9 +91,11 @@ func (t *Target) measure(r *Report, m *Memory) {
 			noisy = true
 		}
 	}
+
 	if noisy && len(before) == 0 {
 		r.missing("Baseline of %s: other experiments affected its database cluster shortly before this one", t.Pod)
 	}
+
 	// An instantaneous fault, such as a signal, is assigned the step in which it occurred.
 	in := func(s measure.Step) bool { return s.At < max(r.Lasted, 0.001) }
 	t.ErrorsUnknown = errorsUnknown(rest)
@@ -102,10 +105,13 @@ func (t *Target) measure(r *Report, m *Memory) {
 	t.After = average(later)
 	t.Recovery = t.recovered(r, m, normalOf(before), rest)
 	if late, seen := r.lateRecovery(t); seen && t.Recovery.State == NotYet {
-		t.Recovery, t.NotBack = late, ""
+		t.Recovery = late
+		t.NotBack = ""
 	}
+
 	if o := r.cutShort(); o != nil && t.Recovery.State == NotYet {
-		t.Recovery, t.NotBack = Recovery{State: Unknown}, ""
+		t.Recovery = Recovery{State: Unknown}
+		t.NotBack = ""
 		r.missing("Recovery of %s: experiment %s affected its database cluster before recovery could be measured", t.Pod, o.Name)
 	}
 }
@@ -118,16 +124,19 @@ func (t *Target) recovered(r *Report, m *Memory, n normal, steps []measure.Step)
 	if k := len(m.Roles); k > 0 {
 		last = m.Roles[k-1]
 	}
+
 	since := last.Since.Sub(r.Began).Seconds()
 	demoted := t.wasDeposed(r, m)
 	if demoted || t.Role == string(Replica) && last.Role == Primary && since > 0 {
 		n.changed = since
 	}
+
 	found := recovery(n, steps, r.Lasted)
 	if found.State == NotYet {
 		n.rateUntil = r.Lasted
 		found = recovery(n, steps, r.Lasted)
 	}
+
 	back := found.State == Undisturbed || found.State == Recovered
 	switch {
 	case last.Role == Silent && since > 0 && r.To-since >= longStep.Seconds() && !m.moved:
@@ -137,6 +146,7 @@ func (t *Target) recovered(r *Report, m *Memory, n normal, steps []measure.Step)
 	case back && demoted:
 		return Recovery{Recovered, round(max(found.Seconds, since-r.Lasted))}
 	}
+
 	if t.NotBack != "" && found.State != NotYet {
 		return Recovery{NotYet, round(r.To - r.Lasted)}
 	}
@@ -170,17 +180,20 @@ func answersNothing(steps []measure.Step, lasted float64) bool {
 
 // average returns the time-weighted average of each metric, over the steps that have it.
 func average(steps []measure.Step) measure.Figures {
-	sum, length := measure.Figures{}, measure.Figures{}
+	sum := measure.Figures{}
+	length := measure.Figures{}
 	for _, s := range steps {
 		for f, v := range s.Figures {
 			sum[f] += v * s.Seconds
 			length[f] += s.Seconds
 		}
 	}
+
 	maps.DeleteFunc(sum, func(f measure.Figure, _ float64) bool { return length[f] <= 0 })
 	for f := range sum {
 		sum[f] = significant(sum[f] / length[f])
 	}
+
 	averageErrors(sum, steps)
 	if len(sum) == 0 {
 		return nil
@@ -223,8 +236,11 @@ func normalOf(before []measure.Step) normal {
 	// Below one statement per second, a step without statements is normal.
 	if rate := baselineRate(before, mean[measure.Rate]); rate >= 1 {
 		errors, _ := mean.LeastErrors()
-		n.rate, n.failing, n.work = rate/2, errors/mean[measure.Rate], rate*mean[measure.P99]
+		n.rate = rate / 2
+		n.failing = errors / mean[measure.Rate]
+		n.work = rate * mean[measure.P99]
 	}
+
 	for _, s := range before {
 		for _, rule := range []struct {
 			figure      measure.Figure
@@ -276,23 +292,27 @@ func recovery(n normal, steps []measure.Step, lasted float64) Recovery {
 	if end < 0 || !gone && (n.rate == 0 && len(n.limits) == 0 || steps[end].At < lasted) {
 		return Recovery{State: Unknown} // no baseline, or no measurement after the fault
 	}
+
 	// An instance that is normal in the first step after BackWithin has recovered. Later steps are
 	// ignored.
 	late := func(s measure.Step) bool { return s.At >= lasted+BackWithin.Seconds() }
 	if i := slices.IndexFunc(steps, late); i >= 0 && !gone {
-		end, steps = i, steps[:i+1]
+		end = i
+		steps = steps[:i+1]
 	}
 	// Ignore a single abnormal step at the end if the previous one was normal, because every workload
 	// has outliers.
 	if end > 0 && steps[end-1].At >= lasted && n.contains(&steps[end-1]) && !gone && steps[end].Restarts == 0 {
 		steps = steps[:end]
 	}
+
 	last := -1
 	for i := range steps {
 		if !n.contains(&steps[i]) {
 			last = i
 		}
 	}
+
 	switch {
 	case last < 0:
 		return Recovery{State: Undisturbed}

@@ -188,12 +188,16 @@ type Memory struct {
 }
 
 // The baseline period is as long as the fault, within these limits.
-const minBaseline, maxBaseline = 2 * time.Minute, 10 * time.Minute
+const (
+	minBaseline = 2 * time.Minute
+	maxBaseline = 10 * time.Minute
+)
 
 // Window returns the period that a report covers, or zero values if no fault started. after is how far
 // the period extends beyond the end of the fault.
 func Window(e *v1alpha1.ChaosExperiment) (from, to time.Time, after time.Duration) {
-	began, ended := timeOf(e.Status.StartedAt), timeOf(e.Status.EndedAt)
+	began := timeOf(e.Status.StartedAt)
+	ended := timeOf(e.Status.EndedAt)
 	if began.IsZero() || ended.IsZero() {
 		return time.Time{}, time.Time{}, 0
 	}
@@ -211,7 +215,9 @@ func timeOf(t *metav1.MicroTime) time.Time {
 // New builds the report of a finished experiment. It calls remember sequentially to get the history of
 // each target on which a fault started. The third argument lists earlier or concurrent experiments on
 // the same database clusters. others are the members of those clusters that were not targets.
-func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember func(*v1alpha1.ChaosTargetStatus) Memory, others ...Bystander) *Report {
+func New(
+	e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember func(*v1alpha1.ChaosTargetStatus) Memory, others ...Bystander,
+) *Report {
 	r := &Report{
 		Version: version, Namespace: e.Namespace, Name: e.Name, UID: string(e.UID), Made: now.UTC().Truncate(time.Second),
 		Plan: planOf(e), Scenario: e.Spec.Scenario.DeepCopy(), Phase: string(e.Status.Phase), Hits: e.Status.Hits,
@@ -220,7 +226,9 @@ func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember fu
 	r.conclusive = r.Canary != nil && !r.Canary.stillDown() && inconclusive(e) == ""
 	from, to, _ := Window(e)
 	if !from.IsZero() {
-		r.Lasted, r.From, r.To = r.Ended.Sub(r.Began).Seconds(), from.Sub(r.Began).Seconds(), to.Sub(r.Began).Seconds()
+		r.Lasted = r.Ended.Sub(r.Began).Seconds()
+		r.From = from.Sub(r.Began).Seconds()
+		r.To = to.Sub(r.Began).Seconds()
 	}
 	var targets []Member
 	for i := range e.Status.Targets {
@@ -251,10 +259,12 @@ func New(e *v1alpha1.ChaosExperiment, now time.Time, beside []Other, remember fu
 	r.findDepartures()
 	r.estimateRecovery()
 	if n := len(r.Targets); n > maxCurves {
-		r.missing(missingCharts+" %d targets: the report has charts for the first %d targets and averages for all targets", n-maxCurves, maxCurves)
+		r.missing(missingCharts+" %d targets: the report has charts for the first %d targets and averages for all targets", n-maxCurves,
+			maxCurves)
 	}
 	for _, m := range e.Status.Metrics {
-		r.Guards = append(r.Guards, Guard{Pod: "Prometheus", Figure: clip(m.Name), Limit: clip(m.Limit), Worst: clip(m.Worst), Broken: m.Broken})
+		r.Guards = append(r.Guards,
+			Guard{Pod: "Prometheus", Figure: clip(m.Name), Limit: clip(m.Limit), Worst: clip(m.Worst), Broken: m.Broken})
 	}
 	for _, g := range e.Status.Guards[:min(maxGuards, len(e.Status.Guards))] {
 		r.Guards = append(r.Guards, Guard{clip(g.Pod), clip(string(g.Figure)), clip(g.Limit), clip(g.Worst), g.Broken})
@@ -287,8 +297,10 @@ func (r *Report) evaluateTarget(t *Target, m Memory) {
 	case len(m.Steps) == 0:
 		r.missing("Measurements of %s: the agent has no history for this period", t.Pod)
 	case m.Begin.After(r.at(r.From).Add(longStep)):
-		r.missing("Measurements of %s before %s: the agent started, or discovered the instance, at that time", t.Pod, m.Begin.UTC().Format(time.TimeOnly))
+		r.missing("Measurements of %s before %s: the agent started, or discovered the instance, at that time", t.Pod,
+			m.Begin.UTC().Format(time.TimeOnly))
 	}
+
 	t.Steps = r.steps(m)
 	t.measure(r, &m)
 	t.usualRate = t.baselineRate(r)
@@ -325,8 +337,15 @@ func (r *Report) at(seconds float64) time.Time {
 func planOf(e *v1alpha1.ChaosExperiment) Plan {
 	t := &e.Spec.Target
 	return Plan{
-		Fault: clip(e.Status.Fault), RequestedBy: clip(e.Status.RequestedBy), ApprovedBy: clipped(e.Status.ApprovedBy), Seconds: e.Spec.Duration.Seconds(), Policy: t.Policy, Target: clip(Whom(t)),
-		OnControlLoss: string(e.Spec.OnControlLoss), OnAgentRestart: string(e.Spec.OnAgentRestart), OnContainerRestart: string(e.Spec.OnContainerRestart),
+		Fault:              clip(e.Status.Fault),
+		RequestedBy:        clip(e.Status.RequestedBy),
+		ApprovedBy:         clipped(e.Status.ApprovedBy),
+		Seconds:            e.Spec.Duration.Seconds(),
+		Policy:             t.Policy,
+		Target:             clip(Whom(t)),
+		OnControlLoss:      string(e.Spec.OnControlLoss),
+		OnAgentRestart:     string(e.Spec.OnAgentRestart),
+		OnContainerRestart: string(e.Spec.OnContainerRestart),
 	}
 }
 
@@ -342,6 +361,7 @@ func Whom(t *v1alpha1.ChaosTarget) string {
 	if t.Role != "" {
 		words = append(words, "with role "+string(t.Role))
 	}
+
 	if t.Cluster != "" {
 		words = append(words, "of cluster "+t.Cluster)
 	}
@@ -371,7 +391,8 @@ func timeline(e *v1alpha1.ChaosExperiment, r *Report) []Event {
 		}
 	}
 	for i := range e.Status.Targets {
-		x, t := &e.Status.Targets[i], &r.Targets[i]
+		x := &e.Status.Targets[i]
+		t := &r.Targets[i]
 		add(timeOf(x.StartedAt), "the fault started on %s", x.Pod)
 		add(timeOf(x.EndedAt), "the fault ended on %s (%s)", x.Pod, x.Reason)
 		for _, s := range t.Steps {
@@ -379,13 +400,16 @@ func timeline(e *v1alpha1.ChaosExperiment, r *Report) []Event {
 				add(r.at(s.At+s.Seconds), "the server in %s had restarted by this time", x.Pod)
 			}
 		}
+
 		if t.Recovery.State == Recovered {
 			add(r.Ended.Add(time.Duration(t.Recovery.Seconds*float64(time.Second))), "%s had recovered by this time", x.Pod)
 		}
 	}
+
 	if c := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.RecoveryVerified); c != nil {
 		add(c.LastTransitionTime.UTC(), "%s", c.Message)
 	}
+
 	for i := range r.Clusters {
 		for _, m := range r.Clusters[i].Members {
 			for j, s := range m.Roles {
@@ -395,6 +419,7 @@ func timeline(e *v1alpha1.ChaosExperiment, r *Report) []Event {
 			}
 		}
 	}
+
 	slices.SortStableFunc(all, func(a, b Event) int { return a.Time.Compare(b.Time) })
 	return all
 }

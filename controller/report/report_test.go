@@ -31,28 +31,59 @@ func micro(t time.Time) *metav1.MicroTime { m := metav1.NewMicroTime(t); return 
 // experiment is one that delayed two replicas for a minute.
 func experiment() *v1alpha1.ChaosExperiment {
 	two := intstr.FromInt32(2)
-	began, ended := micro(noon), micro(noon.Add(time.Minute))
+	began := micro(noon)
+	ended := micro(noon.Add(time.Minute))
 	target := func(i int) v1alpha1.ChaosTargetStatus {
 		return v1alpha1.ChaosTargetStatus{
-			Pod: fmt.Sprintf("orders-%d", i), Node: fmt.Sprintf("n%d", i), Cluster: "orders", Role: "replica", State: v1alpha1.ChaosEnded, Reason: "deadline",
-			StartedAt: began, EndedAt: ended, Hits: 4711, Recovered: true, Changes: []string{"netem delay 50ms"},
+			Pod:       fmt.Sprintf("orders-%d", i),
+			Node:      fmt.Sprintf("n%d", i),
+			Cluster:   "orders",
+			Role:      "replica",
+			State:     v1alpha1.ChaosEnded,
+			Reason:    "deadline",
+			StartedAt: began,
+			EndedAt:   ended,
+			Hits:      4711,
+			Recovered: true,
+			Changes:   []string{"netem delay 50ms"},
 		}
 	}
 	return &v1alpha1.ChaosExperiment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "slow-replicas", UID: "u-1", CreationTimestamp: metav1.NewTime(noon.Add(-time.Second))},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:         "shop",
+			Name:              "slow-replicas",
+			UID:               "u-1",
+			CreationTimestamp: metav1.NewTime(noon.Add(-time.Second)),
+		},
 		Spec: v1alpha1.ChaosExperimentSpec{
-			Target: v1alpha1.ChaosTarget{Policy: "orders", Role: v1alpha1.Replica, Count: &two}, Duration: metav1.Duration{Duration: time.Minute},
-			OnControlLoss: v1alpha1.Recover, OnAgentRestart: v1alpha1.End, OnContainerRestart: v1alpha1.End,
+			Target:             v1alpha1.ChaosTarget{Policy: "orders", Role: v1alpha1.Replica, Count: &two},
+			Duration:           metav1.Duration{Duration: time.Minute},
+			OnControlLoss:      v1alpha1.Recover,
+			OnAgentRestart:     v1alpha1.End,
+			OnContainerRestart: v1alpha1.End,
 			Scenario: &v1alpha1.Scenario{Template: "network-slow", Guidance: v1alpha1.Guidance{
 				Proves: "The application bears slow replicas.", Expect: "Statements take longer and succeed.",
 				Emergency: []string{"End the fault: `kubectl mooring chaos abort NAME`.", "Read from the primary."},
 			}},
 		},
 		Status: v1alpha1.ChaosExperimentStatus{
-			Phase: v1alpha1.ExperimentRecovered, Fault: "net-delay delay=50ms", RequestedBy: "ChaosWorkflow payday of alice", ApprovedBy: []string{"bob (step look)"}, StartedAt: began, EndedAt: ended, Hits: 9422,
-			Targets:    []v1alpha1.ChaosTargetStatus{target(1), target(2)},
-			Guards:     []crdtypes.GuardStatus{{Pod: "orders-0", Figure: crdtypes.GuardP99, Limit: "30ms", Worst: "11.2ms"}},
-			Conditions: []metav1.Condition{{Type: v1alpha1.RecoveryVerified, Status: metav1.ConditionTrue, Message: "everything reads as it did before", LastTransitionTime: metav1.NewTime(noon.Add(time.Minute))}},
+			Phase:       v1alpha1.ExperimentRecovered,
+			Fault:       "net-delay delay=50ms",
+			RequestedBy: "ChaosWorkflow payday of alice",
+			ApprovedBy:  []string{"bob (step look)"},
+			StartedAt:   began,
+			EndedAt:     ended,
+			Hits:        9422,
+			Targets:     []v1alpha1.ChaosTargetStatus{target(1), target(2)},
+			Guards:      []crdtypes.GuardStatus{{Pod: "orders-0", Figure: crdtypes.GuardP99, Limit: "30ms", Worst: "11.2ms"}},
+			Conditions: []metav1.Condition{
+				{
+					Type:               v1alpha1.RecoveryVerified,
+					Status:             metav1.ConditionTrue,
+					Message:            "everything reads as it did before",
+					LastTransitionTime: metav1.NewTime(noon.Add(time.Minute)),
+				},
+			},
 		},
 	}
 }
@@ -64,12 +95,26 @@ func slowed(more int) Memory {
 	for i := -12; i < 12; i++ {
 		wave := float64((i*i+40)%7) / 100
 		s := measure.Step{Seconds: 10, Figures: measure.Figures{
-			measure.Rate: 800 * (1 + wave), measure.P50: 0.0012, measure.P99: 0.0091 * (1 + wave), measure.Errors: 0, measure.Lag: 0.2, measure.CPU: 0.8 + wave, measure.MemoryInUse: 3.1e9 * (1 + wave/5), measure.Connections: 40,
-			measure.Waiting + "client": 0.01, measure.Waiting + "io": 0.1,
+			measure.Rate:               800 * (1 + wave),
+			measure.P50:                0.0012,
+			measure.P99:                0.0091 * (1 + wave),
+			measure.Errors:             0,
+			measure.Lag:                0.2,
+			measure.CPU:                0.8 + wave,
+			measure.MemoryInUse:        3.1e9 * (1 + wave/5),
+			measure.Connections:        40,
+			measure.Waiting + "client": 0.01,
+			measure.Waiting + "io":     0.1,
 		}}
 		if i >= 0 && i < 6+more {
 			f := s.Figures
-			f[measure.Rate], f[measure.P50], f[measure.P99], f[measure.Errors], f[measure.Lag], f[measure.CPU], f[measure.Waiting+"client"] = 210*(1+wave), 0.051, 0.118*(1+wave), 2.5+wave*10, 3.5+float64(i)/2, 0.3, 1.7
+			f[measure.Rate] = 210 * (1 + wave)
+			f[measure.P50] = 0.051
+			f[measure.P99] = 0.118 * (1 + wave)
+			f[measure.Errors] = 2.5 + wave*10
+			f[measure.Lag] = 3.5 + float64(i)/2
+			f[measure.CPU] = 0.3
+			f[measure.Waiting+"client"] = 1.7
 			s.Codes = map[string]uint64{"57014": 25}
 		}
 		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(i)*10*time.Second + 3*time.Second), Step: s})
@@ -94,11 +139,26 @@ func sample() *Report {
 		if x.Pod == "orders-2" {
 			return Memory{Missing: "no agent runs on node \"n2\""}
 		}
+
 		m := slowed(2)
 		m.Roles = turns(-3000, Replica, 23, Primary)
-		m.Findings = []Diagnosed{{Finding: Finding{Severity: notice, Title: "Digest 0123456789abcdef is new", Evidence: []string{"SELECT * FROM orders WHERE id = ?"}, Next: "see who sends it"}}}
+		m.Findings = []Diagnosed{
+			{
+				Finding: Finding{
+					Severity: notice,
+					Title:    "Digest 0123456789abcdef is new",
+					Evidence: []string{"SELECT * FROM orders WHERE id = ?"},
+					Next:     "see who sends it",
+				},
+			},
+		}
 		return m
-	}, Bystander{Pod: "orders-0", Node: "n0", Cluster: "orders", Memory: Memory{Begin: noon.Add(-time.Hour), Roles: turns(-3000, Primary, 6, Silent, 71, Replica)}})
+	}, Bystander{
+		Pod:     "orders-0",
+		Node:    "n0",
+		Cluster: "orders",
+		Memory:  Memory{Begin: noon.Add(-time.Hour), Roles: turns(-3000, Primary, 6, Silent, 71, Replica)},
+	})
 }
 
 func TestGolden(t *testing.T) {
@@ -139,10 +199,12 @@ func TestOversizedReportIsMarkedTruncated(t *testing.T) {
 			for j := range b {
 				b[j] = byte(' ' + noise.Uint64()%94)
 			}
-			x.Residue, x.Changes = append(x.Residue, string(b)), append(x.Changes, string(b[500:]))
+			x.Residue = append(x.Residue, string(b))
+			x.Changes = append(x.Changes, string(b[500:]))
 		}
 		e.Status.Targets = append(e.Status.Targets, x)
 	}
+
 	r := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return slowed(1) })
 	require.Len(t, r.Targets, 128)
 	require.NotEmpty(t, r.Targets[maxCurves-1].Steps)
@@ -171,8 +233,10 @@ func TestOversizedTargetLosesItsCharts(t *testing.T) {
 		for range 30 {
 			codes[fmt.Sprintf("%x", noise.Uint64())] = noise.Uint64()
 		}
-		m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(i) * time.Second), Step: measure.Step{Seconds: 1, Codes: codes}})
+		m.Steps = append(m.Steps,
+			measure.Measured{Start: noon.Add(time.Duration(i) * time.Second), Step: measure.Step{Seconds: 1, Codes: codes}})
 	}
+
 	_, data, err := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m }).Pack(Pages.Experiment)
 	require.NoError(t, err)
 	back, err := Read(data)

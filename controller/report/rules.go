@@ -29,7 +29,8 @@ const (
 
 // rules run in this order. Each returns a finding about one target, or nil.
 var rules = []func(*Target, *Report) *Finding{
-	incompleteRollback, notRecovered, killed, restarted, statementsStalled, failing, statementsAbandoned, unreadErrors, clientsHarmed, slower, lagIncreased, connectionsIncreased, slowRecovery, faultHadNoHits, clientsUnaffected, rateDecreased,
+	incompleteRollback, notRecovered, killed, restarted, statementsStalled, failing, statementsAbandoned, unreadErrors, clientsHarmed,
+	slower, lagIncreased, connectionsIncreased, slowRecovery, faultHadNoHits, clientsUnaffected, rateDecreased,
 }
 
 // deposedRules omit those that compare the rate and the latency, because a replica has other work than a primary.
@@ -62,6 +63,7 @@ func notRecovered(t *Target, _ *Report) *Finding {
 	if t.Recovery.State != NotYet {
 		return nil
 	}
+
 	evidence := t.Changed(measure.Rate, measure.P99, measure.Errors, measure.Lag)
 	if t.gone() {
 		evidence = append(evidence, "the agent found no server process in the last "+units.Seconds(t.Steps[len(t.Steps)-1].Seconds))
@@ -69,6 +71,7 @@ func notRecovered(t *Target, _ *Report) *Finding {
 	if t.NotBack != "" {
 		evidence = append(evidence, t.NotBack)
 	}
+
 	return &Finding{critical, "The instance had not recovered when the report was created",
 		append(evidence, "observed for "+units.Seconds(t.Recovery.Seconds)+" after the fault ended"),
 		"run `kubectl mooring diagnose` for the pod. Common causes are a backlog of work, cold caches and clients that did not reconnect"}
@@ -98,6 +101,7 @@ func restarted(t *Target, _ *Report) *Finding {
 	for _, s := range t.since(0) {
 		n += s.Restarts
 	}
+
 	f := &Finding{warning, "The server restarted", nil,
 		"if the fault was not meant to stop the server, check whether a liveness probe did. Restarting a slow database causes an outage"}
 	if n > 0 {
@@ -107,6 +111,7 @@ func restarted(t *Target, _ *Report) *Finding {
 		f.Evidence = append(f.Evidence, "the fault ended when the container exited, so later measurements were taken without the fault")
 		f.Next += ". To inject the fault again after a container restart, set `onContainerRestart: Resume`"
 	}
+
 	if len(f.Evidence) == 0 {
 		return nil
 	}
@@ -115,7 +120,8 @@ func restarted(t *Target, _ *Report) *Finding {
 
 // statementsStalled detects a period in which the instance answered almost no statements.
 func statementsStalled(t *Target, r *Report) *Finding {
-	before, still := t.baselineRate(r), 0.0
+	before := t.baselineRate(r)
+	still := 0.0
 	for _, s := range t.since(0) {
 		if rate, known := answeredRate(s.Figures); known && rate < stalledShare*before {
 			still += s.Seconds
@@ -124,7 +130,9 @@ func statementsStalled(t *Target, r *Report) *Finding {
 	if before < 1 || still == 0 {
 		return nil
 	}
-	return &Finding{warning, "Clients waited or switched to another instance", append(t.Changed(measure.Rate, measure.Connections), "almost no statements were answered for at least "+units.Seconds(still)),
+
+	return &Finding{warning, "Clients waited or switched to another instance",
+		append(t.Changed(measure.Rate, measure.Connections), "almost no statements were answered for at least "+units.Seconds(still)),
 		"set connect and statement timeouts in the clients, so that they fail over to another instance. These timeouts determine how long users wait"}
 }
 
@@ -133,11 +141,16 @@ func failing(t *Target, _ *Report) *Finding {
 	if during, _ := t.underFault().LeastErrors(); during <= 1.5*before+0.1 {
 		return nil
 	}
+
 	evidence := t.Changed(measure.Errors)
 	if codes := t.codes(); codes != "" {
 		evidence = append(evidence, "error codes since the fault started: "+codes)
 	}
-	return &Finding{warning, "Statements failed", evidence, "make clients retry with exponential backoff, and check that they retry only the error codes that are safe to retry"}
+
+	return &Finding{
+		warning, "Statements failed", evidence,
+		"make clients retry with exponential backoff, and check that they retry only the error codes that are safe to retry",
+	}
 }
 
 // slower detects a latency increase, and names the dominant kind of wait if there is one.
@@ -146,21 +159,28 @@ func slower(t *Target, r *Report) *Finding {
 	if before := t.Before[measure.P99]; before <= 0 || during[measure.P99] < 1.5*before+0.001 {
 		return nil
 	}
-	f := &Finding{warning, "Statement latency increased", t.Changed(measure.P50, measure.P99), "check the network between the clients and the server, and check for lock waits. The measured CPU and disk waits do not explain the increase"}
+
+	f := &Finding{
+		warning, "Statement latency increased", t.Changed(measure.P50, measure.P99),
+		"check the network between the clients and the server, and check for lock waits. The measured CPU and disk waits do not explain the increase",
+	}
 	injected := parseFault(r.Plan.Fault)
 	if injected.suspends() {
 		f.Title += ": the fault suspended the server"
 		f.Next = ownFaultAdvice
 		return f
 	}
+
 	if t.explainByLoad(f, injected) {
 		return f
 	}
+
 	var most measure.Figure
 	grew := 0.0
 	for _, w := range slices.Sorted(maps.Keys(during)) {
 		if by := during[w] - t.Before[w]; strings.HasPrefix(string(w), string(measure.Waiting)) && by > max(grew, 0.05) {
-			most, grew = w, by
+			most = w
+			grew = by
 		}
 	}
 	if why, ok := waits[most]; ok {
@@ -169,6 +189,7 @@ func slower(t *Target, r *Report) *Finding {
 			why[0], units.Number(during[most]), units.Number(t.Before[most])))
 		f.Next = why[1]
 	}
+
 	if injected.causesWait(most) {
 		f.Next = ownFaultAdvice
 	}
@@ -177,12 +198,18 @@ func slower(t *Target, r *Report) *Finding {
 
 // waits contains the description and the advice for each kind of wait.
 var waits = map[measure.Figure][2]string{
-	measure.Waiting + "throttled": {"throttled by the CPU limit", "raise the CPU limit, or test whether fewer active connections complete the same work faster"},
-	measure.Waiting + "run-queue": {"waiting for a CPU", "give the instance dedicated CPU cores, or reduce the number of active connections"},
-	measure.Waiting + "io":        {"waiting for disk I/O", "check whether more reads can be served from memory, and whether clients need synchronous commits"},
-	measure.Waiting + "memory":    {"waiting for memory", "raise the memory limit or reduce the server's buffers"},
-	measure.Waiting + "fsync":     {"waiting for fsync", "commit in larger batches, or move the transaction log to a dedicated disk"},
-	measure.Waiting + "client":    {"waiting for clients to read results", "check the network to the clients, and how the clients handle large results"},
+	measure.Waiting + "throttled": {
+		"throttled by the CPU limit", "raise the CPU limit, or test whether fewer active connections complete the same work faster",
+	},
+	measure.Waiting +
+		"run-queue": {"waiting for a CPU", "give the instance dedicated CPU cores, or reduce the number of active connections"},
+	measure.Waiting + "io": {
+		"waiting for disk I/O", "check whether more reads can be served from memory, and whether clients need synchronous commits",
+	},
+	measure.Waiting + "memory": {"waiting for memory", "raise the memory limit or reduce the server's buffers"},
+	measure.Waiting + "fsync":  {"waiting for fsync", "commit in larger batches, or move the transaction log to a dedicated disk"},
+	measure.Waiting +
+		"client": {"waiting for clients to read results", "check the network to the clients, and how the clients handle large results"},
 }
 
 func lagIncreased(t *Target, _ *Report) *Finding {
@@ -196,11 +223,15 @@ func lagIncreased(t *Target, _ *Report) *Finding {
 }
 
 func connectionsIncreased(t *Target, _ *Report) *Finding {
-	before, most := t.Before[measure.Connections], max(t.underFault()[measure.Connections], t.After[measure.Connections])
+	before := t.Before[measure.Connections]
+	most := max(t.underFault()[measure.Connections], t.After[measure.Connections])
 	if before < 1 || most < 2*before || most < before+10 {
 		return nil
 	}
-	return &Finding{notice, "Clients opened more connections", t.Changed(measure.Connections), "limit the size of the connection pools. Each additional connection slows an overloaded database further"}
+	return &Finding{
+		notice, "Clients opened more connections", t.Changed(measure.Connections),
+		"limit the size of the connection pools. Each additional connection slows an overloaded database further",
+	}
 }
 
 func slowRecovery(t *Target, r *Report) *Finding {
@@ -256,10 +287,14 @@ func clientsHarmed(t *Target, _ *Report) *Finding {
 }
 
 func clientsUnaffected(t *Target, _ *Report) *Finding {
-	if t.Hits == 0 || t.underFault()[measure.Rate] == 0 || t.Recovery.State != Undisturbed || t.Clients != Unaffected || t.ErrorsUnknown != "" {
+	if t.Hits == 0 || t.underFault()[measure.Rate] == 0 || t.Recovery.State != Undisturbed || t.Clients != Unaffected ||
+		t.ErrorsUnknown != "" {
 		return nil
 	}
-	return &Finding{notice, "Clients of this instance were not affected", t.Changed(measure.Rate, measure.P99, measure.Errors, measure.RoundTrip), "no action is needed if you expected this result. Otherwise, increase the intensity or duration of the fault"}
+	return &Finding{
+		notice, "Clients of this instance were not affected", t.Changed(measure.Rate, measure.P99, measure.Errors, measure.RoundTrip),
+		"no action is needed if you expected this result. Otherwise, increase the intensity or duration of the fault",
+	}
 }
 
 // rateDecreased detects a lower statement rate after the fault. This is only a notice, because clients determine
@@ -269,13 +304,15 @@ func rateDecreased(t *Target, r *Report) *Finding {
 	if !known || share >= 0.5 || t.Recovery.State == NotYet || t.Recovery.State == Unknown {
 		return nil
 	}
-	return &Finding{notice, "The statement rate after the fault was " + units.Number(100*share) + " % of the baseline", t.Changed(measure.Rate, measure.Connections),
+	return &Finding{notice, "The statement rate after the fault was " + units.Number(100*share) + " % of the baseline",
+		t.Changed(measure.Rate, measure.Connections),
 		"unless the workload decreased, check whether the clients reconnected, and to which instance"}
 }
 
 // share returns the statement rate after the fault as a fraction of the baseline.
 func (t *Target) share(r *Report) (share float64, known bool) {
-	before, after := t.baselineRate(r), t.After[measure.Rate]
+	before := t.baselineRate(r)
+	after := t.After[measure.Rate]
 	_, known = t.After[measure.Rate]
 	return after / max(before, 1), known && before >= 1
 }
@@ -285,7 +322,8 @@ func (t *Target) Changed(figures ...measure.Figure) []string {
 	var out []string
 	for _, f := range figures {
 		if _, known := t.During.Least(f); known {
-			out = append(out, fmt.Sprintf("%s: %s before, %s during, %s after", FigureTitle(f), f.Text(t.Before), f.Text(t.During), f.Text(t.After)))
+			out = append(out,
+				fmt.Sprintf("%s: %s before, %s during, %s after", FigureTitle(f), f.Text(t.Before), f.Text(t.During), f.Text(t.After)))
 		} else if _, known := t.around.Least(f); known {
 			out = append(out, fmt.Sprintf("%s: %s before, %s in the intervals that include the fault, %s after",
 				FigureTitle(f), f.Text(t.Before), f.Text(t.around), f.Text(t.After)))
@@ -307,6 +345,7 @@ func (t *Target) codes() string {
 			sum[clip(code)] += n
 		}
 	}
+
 	codes := slices.SortedFunc(maps.Keys(sum), func(a, b string) int { return cmp.Or(cmp.Compare(sum[b], sum[a]), cmp.Compare(a, b)) })
 	var out []string
 	for _, code := range codes[:min(5, len(codes))] {
@@ -336,8 +375,10 @@ func verdictOf(e *v1alpha1.ChaosExperiment, r *Report) Verdict {
 	if e.Status.Phase == v1alpha1.ExperimentFailed {
 		return Verdict{Outcome: "failed", Text: clip("The experiment did not run as specified: " + failure(e))}
 	}
+
 	count := map[RecoveryState]int{}
-	longest, missed := 0.0, 0
+	longest := 0.0
+	missed := 0
 	for i := range r.Targets {
 		if r.Targets[i].hadNoHits() {
 			missed++
@@ -348,37 +389,57 @@ func verdictOf(e *v1alpha1.ChaosExperiment, r *Report) Verdict {
 			longest = max(longest, x.Seconds)
 		}
 	}
+
 	back := "recovered " + recoveryText(Recovery{Recovered, longest})
-	leaderless, server, clients := r.leaderless(), r.server(), r.clients()
+	leaderless := r.leaderless()
+	server := r.server()
+	clients := r.clients()
 	if missed == len(r.Targets) {
 		clients.impact = ImpactUnknown
 	}
+
 	steady := "The statement rate and latency did not change."
 	if server == Unaffected {
 		steady = "The servers were not affected."
 	}
+
 	var v Verdict
 	switch n := len(r.Targets); {
 	case count[NotYet] > 0:
-		v = Verdict{Outcome: "notRecovered", Text: fmt.Sprintf("%d of %d targets had not recovered when the report was created.", count[NotYet], n)}
+		v = Verdict{
+			Outcome: "notRecovered",
+			Text:    fmt.Sprintf("%d of %d targets had not recovered when the report was created.", count[NotYet], n),
+		}
 	case leaderless != "" && r.cutShort() != nil:
 		v = Verdict{Outcome: "unknown", Text: fmt.Sprintf("Database cluster %s had no primary when the report was created, "+
 			"but experiment %s may be the cause.", clip(leaderless), r.cutShort().Name)}
 	case leaderless != "":
-		v = Verdict{Outcome: "notRecovered", Text: fmt.Sprintf("Database cluster %s had no primary when the report was created.", clip(leaderless))}
+		v = Verdict{
+			Outcome: "notRecovered",
+			Text:    fmt.Sprintf("Database cluster %s had no primary when the report was created.", clip(leaderless)),
+		}
 	case missed == n:
 		v = Verdict{Outcome: "unknown", Text: "The fault had no hits, so this run is inconclusive."}
 	case missed > 0:
-		v = Verdict{Outcome: "unknown", Text: fmt.Sprintf("The fault had no hits on %d of %d targets, so this run is inconclusive for them.", missed, n)}
+		v = Verdict{
+			Outcome: "unknown",
+			Text:    fmt.Sprintf("The fault had no hits on %d of %d targets, so this run is inconclusive for them.", missed, n),
+		}
 	case r.idle() && server != Affected:
 		server = ImpactUnknown
 		v = Verdict{Outcome: "unknown", Text: "The databases were idle, so this run is inconclusive. Repeat it while clients send queries."}
 	case count[Unknown] == n:
 		v = Verdict{Outcome: "unknown", Text: "The fault has ended. Recovery of the databases was not measured."}
 	case count[Unknown] > 0 && count[Recovered] > 0:
-		v = Verdict{Outcome: "unknown", Text: fmt.Sprintf("The measured targets %s. Recovery is unknown for %d of %d targets.", back, count[Unknown], n)}
+		v = Verdict{
+			Outcome: "unknown",
+			Text:    fmt.Sprintf("The measured targets %s. Recovery is unknown for %d of %d targets.", back, count[Unknown], n),
+		}
 	case count[Unknown] > 0:
-		v = Verdict{Outcome: "unknown", Text: fmt.Sprintf("The measured targets were not affected. Recovery is unknown for %d of %d targets.", count[Unknown], n)}
+		v = Verdict{
+			Outcome: "unknown",
+			Text:    fmt.Sprintf("The measured targets were not affected. Recovery is unknown for %d of %d targets.", count[Unknown], n),
+		}
 	case count[Recovered] > 0 && server != Affected:
 		v = Verdict{Outcome: "recovered", Text: steady + " The clients " + back + ".", Recovery: &longest}
 	case count[Recovered] > 0:
@@ -390,15 +451,19 @@ func verdictOf(e *v1alpha1.ChaosExperiment, r *Report) Verdict {
 	default:
 		v = Verdict{Outcome: "undisturbed", Text: "The databases were not affected by the fault.", Recovery: &longest}
 	}
+
 	v = withDepartures(v, r.departures)
 	v = withUnreadErrors(v, r.Targets)
-	v.Server, v.Clients = server, clients.impact
+	v.Server = server
+	v.Clients = clients.impact
 	if missed < len(r.Targets) {
 		v.Text += " " + clients.sentence()
 	}
 	if pods := r.withContainer(); len(pods) > 0 {
-		v.Text += " The fault ended when the container of " + clip(strings.Join(pods, ", ")) + " exited, so later measurements were taken without the fault."
+		v.Text += " The fault ended when the container of " + clip(strings.Join(pods, ", ")) +
+			" exited, so later measurements were taken without the fault."
 	}
+
 	if e.Status.Phase == v1alpha1.ExperimentAborted {
 		why := "on request. "
 		if c := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.SteadyState); c != nil && c.Status == metav1.ConditionFalse {

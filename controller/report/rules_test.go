@@ -20,10 +20,23 @@ func of(more int, change func(*measure.Step), edit ...func(*v1alpha1.ChaosExperi
 	for _, f := range edit {
 		f(e)
 	}
+
 	return New(e, noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory {
 		m := Memory{Begin: noon.Add(-time.Hour)}
 		for i := -12; i < 12; i++ {
-			s := measure.Step{Seconds: 10, Figures: measure.Figures{measure.Rate: 100, measure.P50: 0.001, measure.P99: 0.01, measure.Errors: 0, measure.Lag: 0, measure.Connections: 20, measure.Waiting + "io": 0.1, measure.RoundTrip: 0.001}}
+			s := measure.Step{
+				Seconds: 10,
+				Figures: measure.Figures{
+					measure.Rate:           100,
+					measure.P50:            0.001,
+					measure.P99:            0.01,
+					measure.Errors:         0,
+					measure.Lag:            0,
+					measure.Connections:    20,
+					measure.Waiting + "io": 0.1,
+					measure.RoundTrip:      0.001,
+				},
+			}
 			if i >= 0 && i < 6+more {
 				change(&s)
 			}
@@ -49,22 +62,43 @@ func TestRules(t *testing.T) {
 		outcome string
 		says    string
 	}{
-		"nothing felt":      {0, func(*measure.Step) {}, nil, "undisturbed", "Clients of this instance were not affected"},
-		"no statement":      {0, func(s *measure.Step) { s.Figures[measure.Rate] = 0; delete(s.Figures, measure.P99) }, nil, "recovered", "Clients waited or switched to another instance"},
-		"errors":            {0, func(s *measure.Step) { s.Figures[measure.Errors] = 5 }, nil, "recovered", "Statements failed"},
-		"slow for the disk": {0, func(s *measure.Step) { s.Figures[measure.P99], s.Figures[measure.Waiting+"io"] = 0.5, 0.9 }, nil, "recovered", "Statement latency increased: waiting for disk I/O"},
-		"slow for nothing":  {0, func(s *measure.Step) { s.Figures[measure.P99] = 0.5 }, nil, "recovered", "Statement latency increased"},
-		"lag":               {0, func(s *measure.Step) { s.Figures[measure.Lag] = 9 }, nil, "recovered", "Replication lag increased"},
-		"connections":       {0, func(s *measure.Step) { s.Figures[measure.Connections] = 90 }, nil, "undisturbed", "Clients opened more connections; Clients of this instance were not affected"},
-		"restart":           {0, func(s *measure.Step) { s.Restarts = 1 }, nil, "recovered", "The server restarted"},
-		"killed for memory": {0, func(s *measure.Step) { s.OOMKills = 1 }, nil, "unknown", "The kernel killed processes because memory ran out"},
-		"slowly back":       {3, func(s *measure.Step) { s.Figures[measure.Errors] = 5 }, nil, "recovered", "Statements failed; Recovery was slow"},
-		"not back":          {6, func(s *measure.Step) { s.Figures[measure.Errors] = 5 }, nil, "notRecovered", "The instance had not recovered when the report was created; Statements failed"},
-		"no hits":           {0, func(*measure.Step) {}, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "unknown", "The fault had no hits"},
-		"no hits, not back": {6, func(s *measure.Step) { s.Figures[measure.Errors] = 5 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "notRecovered",
+		"nothing felt": {0, func(*measure.Step) {}, nil, "undisturbed", "Clients of this instance were not affected"},
+		"no statement": {
+			0, func(s *measure.Step) { s.Figures[measure.Rate] = 0; delete(s.Figures, measure.P99) }, nil, "recovered",
+			"Clients waited or switched to another instance",
+		},
+		"errors": {0, func(s *measure.Step) { s.Figures[measure.Errors] = 5 }, nil, "recovered", "Statements failed"},
+		"slow for the disk": {0, func(s *measure.Step) {
+			s.Figures[measure.P99] = 0.5
+			s.Figures[measure.Waiting+"io"] = 0.9
+		}, nil, "recovered", "Statement latency increased: waiting for disk I/O"},
+		"slow for nothing": {0, func(s *measure.Step) { s.Figures[measure.P99] = 0.5 }, nil, "recovered", "Statement latency increased"},
+		"lag":              {0, func(s *measure.Step) { s.Figures[measure.Lag] = 9 }, nil, "recovered", "Replication lag increased"},
+		"connections": {
+			0, func(s *measure.Step) { s.Figures[measure.Connections] = 90 }, nil, "undisturbed",
+			"Clients opened more connections; Clients of this instance were not affected",
+		},
+		"restart": {0, func(s *measure.Step) { s.Restarts = 1 }, nil, "recovered", "The server restarted"},
+		"killed for memory": {
+			0, func(s *measure.Step) { s.OOMKills = 1 }, nil, "unknown", "The kernel killed processes because memory ran out",
+		},
+		"slowly back": {
+			3, func(s *measure.Step) { s.Figures[measure.Errors] = 5 }, nil, "recovered", "Statements failed; Recovery was slow",
+		},
+		"not back": {
+			6, func(s *measure.Step) { s.Figures[measure.Errors] = 5 }, nil, "notRecovered",
+			"The instance had not recovered when the report was created; Statements failed",
+		},
+		"no hits": {
+			0, func(*measure.Step) {}, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "unknown",
+			"The fault had no hits",
+		},
+		"no hits, not back": {6, func(s *measure.Step) { s.Figures[measure.Errors] = 5 },
+			func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Hits = 0 }, "notRecovered",
 			"The instance had not recovered when the report was created; Statements failed; The fault had no hits"},
 		"left behind": {0, func(*measure.Step) {}, func(e *v1alpha1.ChaosExperiment) {
-			e.Status.Phase, e.Status.Targets[0].Residue = v1alpha1.ExperimentFailed, []string{"cpu.max is 1 and was 2"}
+			e.Status.Phase = v1alpha1.ExperimentFailed
+			e.Status.Targets[0].Residue = []string{"cpu.max is 1 and was 2"}
 		}, "failed", "The fault was not fully rolled back; Clients of this instance were not affected"},
 	}
 	for name, c := range tests {
@@ -93,16 +127,21 @@ func TestFaultWithoutHitsIsInconclusive(t *testing.T) {
 	require.Equal(t, "unknown", verdict().Outcome)
 	require.Contains(t, verdict().Text, "The fault had no hits on 1 of 2 targets, so this run is inconclusive for them.")
 	e.Status.Targets[0].Hits = 0
-	require.Equal(t, Verdict{Outcome: "unknown", Text: "The fault had no hits, so this run is inconclusive.", Server: Affected, Clients: ImpactUnknown},
+	require.Equal(t,
+		Verdict{Outcome: "unknown", Text: "The fault had no hits, so this run is inconclusive.", Server: Affected, Clients: ImpactUnknown},
 		withoutBasis(verdict()))
-	e.Status.Targets[0].Reason, e.Status.Targets[1].Reason = "agent restarted", "agent restarted"
+	e.Status.Targets[0].Reason = "agent restarted"
+	e.Status.Targets[1].Reason = "agent restarted"
 	require.Equal(t, "recovered", verdict().Outcome, "nobody knows what it met")
 }
 
 func TestFaultEndedByARestartIsNotTolerated(t *testing.T) {
-	r := of(0, func(s *measure.Step) { s.Figures[measure.Rate] = 0 }, func(e *v1alpha1.ChaosExperiment) { e.Status.Targets[0].Reason = "container ended" })
+	r := of(0, func(s *measure.Step) { s.Figures[measure.Rate] = 0 }, func(e *v1alpha1.ChaosExperiment) {
+		e.Status.Targets[0].Reason = "container ended"
+	})
 	require.Equal(t, "recovered", r.Verdict.Outcome)
-	require.Contains(t, r.Verdict.Text, "The fault ended when the container of orders-1 exited, so later measurements were taken without the fault.")
+	require.Contains(t, r.Verdict.Text,
+		"The fault ended when the container of orders-1 exited, so later measurements were taken without the fault.")
 	require.Contains(t, titles(r), "The server restarted")
 	require.Contains(t, r.Targets[0].Findings[0].Evidence[0], "taken without the fault")
 	require.Contains(t, r.Targets[0].Findings[0].Next, "onContainerRestart: Resume")
@@ -129,6 +168,7 @@ func TestAnInstanceThatWasAwayWasNotUndisturbed(t *testing.T) {
 				delete(s.Figures, measure.Rate)
 			}
 		}
+
 		r := New(experiment(), noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
 		require.Equal(t, "recovered", r.Verdict.Outcome)
 		require.Equal(t, Recovery{Recovered, 3}, r.Targets[0].Recovery, "when its first step began")
@@ -150,9 +190,11 @@ func TestAFailoverThatWorkedIsARecovery(t *testing.T) {
 		m := went(100, 0, 60, 0, roles...)
 		for i := range m.Steps {
 			f := m.Steps[i].Figures
-			f[measure.P99], f[measure.Errors] = 0.01, 0
+			f[measure.P99] = 0.01
+			f[measure.Errors] = 0
 			if !m.Steps[i].Start.Before(noon.Add(time.Minute)) {
-				f[measure.Rate], f[measure.P99] = 5, 2
+				f[measure.Rate] = 5
+				f[measure.P99] = 2
 			}
 		}
 		return m
@@ -165,14 +207,19 @@ func TestAFailoverThatWorkedIsARecovery(t *testing.T) {
 			failing.Steps[i].Figures[measure.Errors] = 50
 		}
 	}
+
 	heir := Bystander{Pod: "orders-0", Node: "n0", Cluster: "orders"}
 	for name, c := range map[string]struct {
 		m      Memory
 		others []Bystander
 		want   Recovery
 	}{
-		"it is a replica":                        {frozen(-900, Primary, 8, Silent, 66, Replica), []Bystander{heir}, Recovery{Recovered, 6}},
-		"it was one before the fault was over":   {went(100, 0, 0, 0, -900, Primary, 30, Replica), []Bystander{heir}, Recovery{Recovered, 0}},
+		"it is a replica": {
+			frozen(-900, Primary, 8, Silent, 66, Replica), []Bystander{heir}, Recovery{Recovered, 6},
+		},
+		"it was one before the fault was over": {
+			went(100, 0, 0, 0, -900, Primary, 30, Replica), []Bystander{heir}, Recovery{Recovered, 0},
+		},
 		"it is a replica whose statements fail":  {failing, []Bystander{heir}, Recovery{NotYet, 60}},
 		"it is the primary":                      {frozen(-900, Primary, 8, Silent, 66, Primary), []Bystander{heir}, Recovery{NotYet, 60}},
 		"it was a replica all along":             {frozen(-900, Replica), []Bystander{heir}, Recovery{NotYet, 60}},
@@ -198,16 +245,40 @@ func TestRecoveryToleratesLessLoadButNotItsLoss(t *testing.T) {
 		outcome string
 		says    string
 	}{
-		"they ask for less":               {nil, func(_ int, f measure.Figures) { f[measure.Rate] = 40 }, "recovered", "The statement rate after the fault was 40 % of the baseline"},
-		"health checks are left":          {nil, func(_ int, f measure.Figures) { f[measure.Rate], f[measure.P99] = 0.2, 0.05 }, "notRecovered", "0.2 %"},
-		"all went away":                   {nil, func(_ int, f measure.Figures) { f[measure.Rate], f[measure.Connections] = 0, 0 }, "notRecovered", "was 0 % of the baseline"},
-		"they wait for each answer":       {nil, func(_ int, f measure.Figures) { f[measure.Rate], f[measure.P99] = 1, 10 }, "notRecovered", "had not recovered"},
-		"none gets an answer":             {nil, func(_ int, f measure.Figures) { f[measure.Rate] = 0; delete(f, measure.P99) }, "notRecovered", "had not recovered"},
-		"none asks, and a probe answers":  {replica, func(_ int, f measure.Figures) { f[measure.Rate] = 0; delete(f, measure.P99) }, "notRecovered", "was 0 % of the baseline"},
-		"no probe is answered":            {[]any{-900, Replica, 8, Silent}, func(int, measure.Figures) {}, "notRecovered", "had not recovered"},
-		"a probe was not answered once":   {[]any{-900, Replica, 8, Silent, 70, Replica, 130, Silent}, func(int, measure.Figures) {}, "recovered", ""},
-		"they ask for more, and as often": {nil, func(_ int, f measure.Figures) { f[measure.Rate], f[measure.Errors] = 400, 4 }, "recovered", ""},
-		"more of it fails":                {nil, func(_ int, f measure.Figures) { f[measure.Errors] = 4 }, "notRecovered", "had not recovered"},
+		"they ask for less": {
+			nil, func(_ int, f measure.Figures) { f[measure.Rate] = 40 }, "recovered",
+			"The statement rate after the fault was 40 % of the baseline",
+		},
+		"health checks are left": {nil, func(_ int, f measure.Figures) {
+			f[measure.Rate] = 0.2
+			f[measure.P99] = 0.05
+		}, "notRecovered", "0.2 %"},
+		"all went away": {nil, func(_ int, f measure.Figures) {
+			f[measure.Rate] = 0
+			f[measure.Connections] = 0
+		}, "notRecovered", "was 0 % of the baseline"},
+		"they wait for each answer": {nil, func(_ int, f measure.Figures) {
+			f[measure.Rate] = 1
+			f[measure.P99] = 10
+		}, "notRecovered", "had not recovered"},
+		"none gets an answer": {
+			nil, func(_ int, f measure.Figures) { f[measure.Rate] = 0; delete(f, measure.P99) }, "notRecovered", "had not recovered",
+		},
+		"none asks, and a probe answers": {
+			replica, func(_ int, f measure.Figures) { f[measure.Rate] = 0; delete(f, measure.P99) }, "notRecovered",
+			"was 0 % of the baseline",
+		},
+		"no probe is answered": {
+			[]any{-900, Replica, 8, Silent}, func(int, measure.Figures) {}, "notRecovered", "had not recovered",
+		},
+		"a probe was not answered once": {
+			[]any{-900, Replica, 8, Silent, 70, Replica, 130, Silent}, func(int, measure.Figures) {}, "recovered", "",
+		},
+		"they ask for more, and as often": {nil, func(_ int, f measure.Figures) {
+			f[measure.Rate] = 400
+			f[measure.Errors] = 4
+		}, "recovered", ""},
+		"more of it fails": {nil, func(_ int, f measure.Figures) { f[measure.Errors] = 4 }, "notRecovered", "had not recovered"},
 		"ten slow seconds in the end": {nil, func(step int, f measure.Figures) {
 			if step == 5 {
 				f[measure.P99] = 1
@@ -223,11 +294,14 @@ func TestRecoveryToleratesLessLoadButNotItsLoss(t *testing.T) {
 			m := went(100, 0, 60, 0, c.roles...)
 			for i := range m.Steps {
 				f := m.Steps[i].Figures
-				f[measure.P99], f[measure.Errors], f[measure.Connections] = 0.01, 1, 20
+				f[measure.P99] = 0.01
+				f[measure.Errors] = 1
+				f[measure.Connections] = 20
 				if i >= 18 {
 					c.change(i-18, f)
 				}
 			}
+
 			r := New(e, noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
 			require.Equal(t, c.outcome, r.Verdict.Outcome, r.Verdict.Text)
 			require.Contains(t, titles(r), c.says)
@@ -248,8 +322,12 @@ func TestAnInstanceHasAWholeMinuteToBeBack(t *testing.T) {
 					if at+long > 0 && at < 60+back {
 						f[measure.Errors] = 50
 					}
-					m.Steps = append(m.Steps, measure.Measured{Start: noon.Add(time.Duration(at * float64(time.Second))), Step: measure.Step{Seconds: long, Figures: f}})
+					m.Steps = append(m.Steps, measure.Measured{
+						Start: noon.Add(time.Duration(at * float64(time.Second))),
+						Step:  measure.Step{Seconds: long, Figures: f},
+					})
 				}
+
 				r := New(e, noon.Add(time.Minute+Watched), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m })
 				require.Equal(t, outcome, r.Verdict.Outcome, "back after %v s, steps of %v s that begin at %v", back, long, offset)
 			}
@@ -297,9 +375,11 @@ func TestAnInstanceThatNeverCameBackDidNotRecover(t *testing.T) {
 	for i := range gone.Steps {
 		gone.Steps[i].Figures = measure.Figures{measure.CPU: 1} // that it is gone is seen without statements
 	}
+
 	e := experiment()
 	e.Status.Targets = e.Status.Targets[:1]
-	e.Status.Targets[0].Replacement, e.Status.Targets[0].Reason = "u-9", "container ended"
+	e.Status.Targets[0].Replacement = "u-9"
+	e.Status.Targets[0].Reason = "container ended"
 	report := func(m Memory, others ...Bystander) *Report {
 		return New(e, noon.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) Memory { return m }, others...)
 	}
@@ -311,7 +391,11 @@ func TestAnInstanceThatNeverCameBackDidNotRecover(t *testing.T) {
 		require.Contains(t, strings.Join(r.Targets[0].Findings[0].Evidence, "; "), "the agent found no server process in the last")
 		require.NotContains(t, titles(r), "restarted")
 	}
-	for name, o := range map[string]Bystander{"its name": {Pod: "orders-1", Node: "n7"}, "another name": {Pod: "orders-x7k", Node: "n7", UID: "u-9"}} {
+
+	for name, o := range map[string]Bystander{
+		"its name":     {Pod: "orders-1", Node: "n7"},
+		"another name": {Pod: "orders-x7k", Node: "n7", UID: "u-9"},
+	} {
 		require.Equal(t, Unknown, report(gone, o).Targets[0].Recovery.State, "a pod of %s is elsewhere", name)
 		o.Node = ""
 		require.Equal(t, NotYet, report(gone, o).Targets[0].Recovery.State, "a pod of %s is nowhere yet", name)
@@ -335,10 +419,13 @@ func TestMissingHistoryIsReported(t *testing.T) {
 
 func TestAFaultThatNeverBeganHasAReport(t *testing.T) {
 	e := experiment()
-	e.Status.Phase, e.Status.StartedAt = v1alpha1.ExperimentFailed, nil
+	e.Status.Phase = v1alpha1.ExperimentFailed
+	e.Status.StartedAt = nil
 	for i := range e.Status.Targets {
-		e.Status.Targets[i].StartedAt, e.Status.Targets[i].State = nil, v1alpha1.ChaosFailed
+		e.Status.Targets[i].StartedAt = nil
+		e.Status.Targets[i].State = v1alpha1.ChaosFailed
 	}
+
 	e.Status.Conditions = []metav1.Condition{{Type: v1alpha1.FaultActive, Reason: "StartFailed", Message: "pod \"orders-1\": no"}}
 	r := New(e, noon, nil, func(*v1alpha1.ChaosTargetStatus) Memory { panic("nobody is asked") })
 	require.Equal(t, "failed", r.Verdict.Outcome)
@@ -377,11 +464,15 @@ func TestWindow(t *testing.T) {
 }
 
 func TestTableSetsRunsSideBySide(t *testing.T) {
-	slow := of(3, func(s *measure.Step) { s.Figures[measure.P99], s.Figures[measure.Rate] = 0.1, 25 })
+	slow := of(3, func(s *measure.Step) {
+		s.Figures[measure.P99] = 0.1
+		s.Figures[measure.Rate] = 25
+	})
 	var text []string
 	for _, line := range Table(slow, of(0, func(*measure.Step) {})) {
 		text = append(text, strings.Join(line, " | "))
 	}
+
 	require.Contains(t, text, "p99 latency | 10 ms → 100 ms (×10) | 10 ms → 10 ms (×1)")
 	require.Contains(t, text, "statements per second | 100 → 25 (×0.25) | 100 → 100 (×1)")
 	require.Contains(t, text, "recovery | within 30 s after the fault ended | not needed, the server was not affected")
@@ -390,6 +481,7 @@ func TestTableSetsRunsSideBySide(t *testing.T) {
 	for _, line := range Table(sample(), slow) {
 		text = append(text, strings.Join(line, " | "))
 	}
+
 	require.Contains(t, text, "recovery time (RTO) | at most 22 s | 0 s")
 	require.Contains(t, text, "data-loss window (RPO) | about 200 ms | unknown")
 }

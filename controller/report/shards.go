@@ -35,7 +35,10 @@ func (r *Report) addMember(m Member) {
 func (c *Cluster) mixedShards() string {
 	const remedy = "set `shardLabel` in the DatabasePolicy, or check its probe"
 	var primaries []string
-	known, inGroup, unchanged, unheard := true, false, false, ""
+	known := true
+	inGroup := false
+	unchanged := false
+	unheard := ""
 	for _, m := range c.Members {
 		switch role := m.initialRole(); {
 		case role == Primary:
@@ -44,8 +47,10 @@ func (c *Cluster) mixedShards() string {
 		case role == Untold && m.target:
 			unheard = m.Pod
 		}
-		known, inGroup = known && m.shard != "", inGroup || m.inGroup
+		known = known && m.shard != ""
+		inGroup = inGroup || m.inGroup
 	}
+
 	switch {
 	case len(primaries) > 1 && !(known && inGroup):
 		return fmt.Sprintf("%s and %s were both primaries before the fault, and may belong to different shards: %s",

@@ -9,7 +9,8 @@ import (
 )
 
 func TestAnotherShardDoesNotHideAnOutage(t *testing.T) {
-	frozen, steady := went(100, 0, 60, 0, -900, Primary, 2, Silent), went(100, 0, 0, 0, -900, Primary)
+	frozen := went(100, 0, 60, 0, -900, Primary, 2, Silent)
+	steady := went(100, 0, 0, 0, -900, Primary)
 	recovery := func(target Memory, own, other string) Cluster {
 		e := experiment()
 		e.Status.Targets = e.Status.Targets[:1]

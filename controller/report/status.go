@@ -23,9 +23,12 @@ func (r *Report) Status() *v1alpha1.ExperimentVerdict {
 		RecoveryTime:   r.worstOf(recoveryTime).duration(),
 		DataLossWindow: r.worstOf(dataLoss).duration(),
 	}
-	v.RecoveryTimeMeasured, v.DataLossWindowMeasured = r.worstOf(recoveryTime).Measured, r.worstOf(dataLoss).Measured
+	v.RecoveryTimeMeasured = r.worstOf(recoveryTime).Measured
+	v.DataLossWindowMeasured = r.worstOf(dataLoss).Measured
 	if c := r.Canary; c != nil {
-		v.Canary, v.SplitBrain, v.Objectives = c.Result, c.HasSplitBrain(), slices.Clone(c.Objectives)
+		v.Canary = c.Result
+		v.SplitBrain = c.HasSplitBrain()
+		v.Objectives = slices.Clone(c.Objectives)
 	}
 	return v
 }

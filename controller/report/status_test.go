@@ -9,7 +9,8 @@ import (
 )
 
 func TestAStatusHasTheWorstOfAllClusters(t *testing.T) {
-	few, many := 1.5, 90.0
+	few := 1.5
+	many := 90.0
 	r := &Report{Verdict: Verdict{Outcome: "notRecovered", Text: "x"}, Clusters: []Cluster{
 		{RecoveryTime: Found{Seconds: &few}, DataLoss: Found{Seconds: &few}},
 		{RecoveryTime: Found{Seconds: &many}},

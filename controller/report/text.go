@@ -40,6 +40,7 @@ func FigureTitle(f measure.Figure) string {
 	case measure.Abandoned:
 		return "abandoned statements per second"
 	}
+
 	if class, ok := strings.CutPrefix(string(f), string(measure.Load)); ok {
 		return "active statements: " + state.WaitClass(class).Label()
 	}

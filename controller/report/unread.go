@@ -21,12 +21,15 @@ func averageErrors(mean measure.Figures, steps []measure.Step) {
 	if _, hidden := mean[measure.ErrorsSeen]; !hidden {
 		return
 	}
+
 	var sum, length float64
 	for _, s := range steps {
 		if rate, known := s.Figures.LeastErrors(); known {
-			sum, length = sum+rate*s.Seconds, length+s.Seconds
+			sum = sum + rate*s.Seconds
+			length = length + s.Seconds
 		}
 	}
+
 	delete(mean, measure.Errors)
 	mean[measure.ErrorsSeen] = significant(sum / length)
 }

@@ -32,7 +32,8 @@ func parseFault(line string) fault {
 			f.selective = true
 		case "with", "peers", "ports": // "with" introduces peers that the controller selects
 			if value != "any" {
-				f.selective, f.someClients = true, true
+				f.selective = true
+				f.someClients = true
 			}
 		}
 	}

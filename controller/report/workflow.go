@@ -76,6 +76,7 @@ func NewDrill(w *v1alpha1.ChaosWorkflow, now time.Time, find func(name string) *
 	if c := meta.FindStatusCondition(w.Status.Conditions, v1alpha1.WorkflowComplete); c != nil {
 		d.Text = clip(c.Message)
 	}
+
 	for i := range w.Spec.Steps {
 		step := &w.Spec.Steps[i]
 		d.add(w, step, find)
@@ -93,11 +94,17 @@ func (d *Drill) add(w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, find
 		if s.Name != step.Name {
 			continue
 		}
-		x.State, x.ApprovedBy, x.Text, x.Began, x.Ended = string(s.State), clip(s.ApprovedBy), clip(s.Message), timeOf(s.StartedAt), timeOf(s.EndedAt)
+
+		x.State = string(s.State)
+		x.ApprovedBy = clip(s.ApprovedBy)
+		x.Text = clip(s.Message)
+		x.Began = timeOf(s.StartedAt)
+		x.Ended = timeOf(s.EndedAt)
 		for _, e := range s.Experiments {
 			x.Experiments = append(x.Experiments, drillExperiment(&e, find(e.Name)))
 		}
 	}
+
 	if !x.Began.IsZero() && (d.Began.IsZero() || x.Began.Before(d.Began)) {
 		d.Began = x.Began
 	}
@@ -128,13 +135,20 @@ func drillExperiment(s *v1alpha1.StepExperiment, e *v1alpha1.ChaosExperiment) Dr
 		return x
 	}
 	st := &e.Status
-	x.Phase, x.Fault, x.Hits, x.Began, x.Ended = string(st.Phase), clip(st.Fault), st.Hits, timeOf(st.StartedAt), timeOf(st.EndedAt)
-	x.Report, x.ReportURL = st.Report, clip(st.ReportURL)
-	x.CutShort, x.Interrupted = earlyEnd(e), Interrupted(e)
+	x.Phase = string(st.Phase)
+	x.Fault = clip(st.Fault)
+	x.Hits = st.Hits
+	x.Began = timeOf(st.StartedAt)
+	x.Ended = timeOf(st.EndedAt)
+	x.Report = st.Report
+	x.ReportURL = clip(st.ReportURL)
+	x.CutShort = earlyEnd(e)
+	x.Interrupted = Interrupted(e)
 
 	x.Verdict = st.Verdict.DeepCopy()
 	if x.Verdict != nil {
-		x.Verdict.Message, x.Text = clip(x.Verdict.Message), ""
+		x.Verdict.Message = clip(x.Verdict.Message)
+		x.Text = ""
 	}
 
 	if e.Spec.Scenario != nil {

@@ -14,22 +14,40 @@ import (
 
 // payday is the report of a workflow that stopped after its first experiment, which found texts.
 func payday(text string) *Drill {
-	rest, rto := crdtypes.Duration("5m"), crdtypes.Duration("28s")
+	rest := crdtypes.Duration("5m")
+	rto := crdtypes.Duration("28s")
 	w := &v1alpha1.ChaosWorkflow{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "payday", UID: "w-1"},
 		Spec: v1alpha1.ChaosWorkflowSpec{Steps: []v1alpha1.WorkflowStep{
 			{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?" + text}},
 			{Name: "slow-replicas", Run: []string{"slow", "lost"}},
-			{Name: "both", Parallel: []v1alpha1.ParallelStep{{Name: "rest", Pause: &rest}, {Name: "well", Settled: &v1alpha1.Settled{Policy: "orders"}}}},
+			{
+				Name: "both",
+				Parallel: []v1alpha1.ParallelStep{
+					{Name: "rest", Pause: &rest}, {Name: "well", Settled: &v1alpha1.Settled{Policy: "orders"}},
+				},
+			},
 		}},
 		Status: v1alpha1.ChaosWorkflowStatus{
 			Phase: v1alpha1.WorkflowFailed, RequestedBy: "alice" + text,
 			Conditions: []metav1.Condition{{Type: v1alpha1.WorkflowComplete, Message: "databases did not recover" + text}},
 			Steps: []v1alpha1.WorkflowStepStatus{
-				{Name: "look", State: v1alpha1.StepDone, StartedAt: micro(noon.Add(-time.Minute)), EndedAt: micro(noon), ApprovedBy: "bob" + text},
-				{Name: "slow-replicas", State: v1alpha1.StepFailed, StartedAt: micro(noon), EndedAt: micro(noon.Add(3 * time.Minute)), Message: "wrong" + text, Experiments: []v1alpha1.StepExperiment{
-					{Name: "payday.slow-replicas.slow", Phase: v1alpha1.ExperimentRecovered}, {Name: "payday.slow-replicas.lost", Phase: v1alpha1.ExperimentFailed, Message: "somebody deleted it" + text},
-				}},
+				{
+					Name:       "look",
+					State:      v1alpha1.StepDone,
+					StartedAt:  micro(noon.Add(-time.Minute)),
+					EndedAt:    micro(noon),
+					ApprovedBy: "bob" + text,
+				},
+				{Name: "slow-replicas",
+					State:     v1alpha1.StepFailed,
+					StartedAt: micro(noon),
+					EndedAt:   micro(noon.Add(3 * time.Minute)),
+					Message:   "wrong" + text,
+					Experiments: []v1alpha1.StepExperiment{
+						{Name: "payday.slow-replicas.slow", Phase: v1alpha1.ExperimentRecovered},
+						{Name: "payday.slow-replicas.lost", Phase: v1alpha1.ExperimentFailed, Message: "somebody deleted it" + text},
+					}},
 			},
 		},
 	}
@@ -37,9 +55,16 @@ func payday(text string) *Drill {
 		if name != "payday.slow-replicas.slow" {
 			return nil
 		}
+
 		e := experiment()
-		e.Status.Fault, e.Status.Report, e.Status.ReportURL = e.Status.Fault+text, "slow-report", "s3://drills/slow.html"+text
-		e.Status.Verdict = &v1alpha1.ExperimentVerdict{Outcome: v1alpha1.OutcomeNotRecovered, Message: "1 of 2 targets did not work as before." + text, RecoveryTime: &rto}
+		e.Status.Fault = e.Status.Fault + text
+		e.Status.Report = "slow-report"
+		e.Status.ReportURL = "s3://drills/slow.html" + text
+		e.Status.Verdict = &v1alpha1.ExperimentVerdict{
+			Outcome:      v1alpha1.OutcomeNotRecovered,
+			Message:      "1 of 2 targets did not work as before." + text,
+			RecoveryTime: &rto,
+		}
 		return e
 	})
 }
@@ -52,6 +77,7 @@ func TestADrillSaysWhatBecameOfEachStep(t *testing.T) {
 	for _, s := range d.Steps {
 		names = append(names, s.Name+" "+s.State)
 	}
+
 	require.Equal(t, []string{"look Done", "slow-replicas Failed", "both ", "rest ", "well "}, names)
 	data, err := d.Pack(Pages.Workflow)
 	require.NoError(t, err)
@@ -62,12 +88,14 @@ func TestADrillSaysWhatBecameOfEachStep(t *testing.T) {
 	require.NoError(t, err)
 	_, texts := outline(t, string(page))
 	for _, says := range []string{
-		"databases did not recover", "approved by bob", "not started", "4 min from", "The application bears slow replicas.", "net-delay delay=50ms", "orders-1, orders-2",
+		"databases did not recover", "approved by bob", "not started", "4 min from", "The application bears slow replicas.",
+		"net-delay delay=50ms", "orders-1, orders-2",
 		"NotRecovered.", "1 of 2 targets did not work as before.", "28 s", "unknown", "somebody deleted it",
 		"kubectl mooring chaos report payday.slow-replicas.slow -n shop", "s3://drills/slow.html",
 	} {
 		require.Contains(t, texts, says)
 	}
+
 	d.Version = version + 1
 	data, err = d.Pack(Pages.Workflow)
 	require.NoError(t, err)

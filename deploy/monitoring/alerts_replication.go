@@ -8,7 +8,10 @@ import (
 // replicationAlerts returns the alerts on availability and replication. Most require a policy that
 // enables active probes.
 func replicationAlerts() []Rule {
-	const up, found = "db_up", "mooring_declared_instance_found"
+	const (
+		up    = "db_up"
+		found = "mooring_declared_instance_found"
+	)
 	no := func(metric string) string { return fmt.Sprintf("max by (%s) (%s) == 0", byInstance, metric) }
 	// An instance that has never served is initializing or catching up. DBNotServing covers it after a
 	// longer delay.
@@ -80,7 +83,8 @@ func replicationAlerts() []Rule {
 			// beyond one period. That age is meaningful only while a member of the cluster writes the
 			// heartbeat.
 			fmt.Sprintf(`max by (%[1]s) (db_replication_lag_seconds) > 30 or max by (%[1]s) (db_heartbeat_age_seconds - db_heartbeat_period_seconds) > 30`+
-				` and on (%[1]s) (%[2]s and on (cluster) (%[2]s and on (%[1]s) db_active_probe_success{probe="write"} == 1))`, byInstance, clusterInfo),
+				` and on (%[1]s) (%[2]s and on (cluster) (%[2]s and on (%[1]s) db_active_probe_success{probe="write"} == 1))`, byInstance,
+				clusterInfo),
 			"{{ $labels.instance }} is {{ $value | humanizeDuration }} behind its primary",
 			"Replication lag exceeds 30 seconds.",
 			"If the lag in bytes grows, check the replica's disk, CPU and long queries. Otherwise check its "+

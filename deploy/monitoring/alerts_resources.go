@@ -29,8 +29,14 @@ func usageAboveThresholds() string {
 // resourceAlerts returns the alerts on a database's CPU, memory and disk. They select by job wherever
 // cAdvisor exports a metric with the same name.
 func resourceAlerts() []Rule {
-	const available, size = "mooring_instance_directory_available_bytes", "mooring_instance_directory_size_bytes"
-	const free, inodes = "mooring_instance_directory_inodes_free", "mooring_instance_directory_inodes"
+	const (
+		available = "mooring_instance_directory_available_bytes"
+		size      = "mooring_instance_directory_size_bytes"
+	)
+	const (
+		free   = "mooring_instance_directory_inodes_free"
+		inodes = "mooring_instance_directory_inodes"
+	)
 	throttled := rate("mooring_instance_cpu_throttled_seconds_total", "", byInstance, "5m")
 	demand := throttled + " + " + rate("mooring_instance_cpu_usage_seconds_total", "", byInstance, "5m")
 	return []Rule{
@@ -90,7 +96,8 @@ func resourceAlerts() []Rule {
 				"program that writes the cpuset."),
 		alert("DBMemoryRemote", warning, 30*time.Minute,
 			// cgroup v1 includes page cache in this ratio, and pinning does not migrate page cache.
-			fmt.Sprintf(`max by (%[1]s) (mooring_instance_numa_local_ratio) < 0.8 and on (%[1]s) mooring_instance_info{cgroup_version="2"}`, byInstance),
+			fmt.Sprintf(`max by (%[1]s) (mooring_instance_numa_local_ratio) < 0.8 and on (%[1]s) mooring_instance_info{cgroup_version="2"}`,
+				byInstance),
 			"Only {{ $value | humanizePercentage }} of the memory of {{ $labels.instance }} is on its NUMA node",
 			"More than 20% of the memory is on remote NUMA nodes.",
 			"Check `mooringctl numa`, and migrate the rest with `mooringctl pin`. That suspends rebalancing until you"+

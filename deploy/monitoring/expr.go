@@ -56,7 +56,8 @@ func quantile(q, histogram, selector, by, window string) string {
 // withinShare returns the fraction of observations up to bound, which must be a classic bucket bound.
 func withinShare(bound, histogram, selector, by, window string) string {
 	return either(
-		fmt.Sprintf("%s / %s", rate(histogram+"_bucket", and(selector, fmt.Sprintf("le=%q", bound)), by, window), rate(histogram+"_count", selector, by, window)),
+		fmt.Sprintf("%s / %s", rate(histogram+"_bucket", and(selector, fmt.Sprintf("le=%q", bound)), by, window),
+			rate(histogram+"_count", selector, by, window)),
 		fmt.Sprintf("histogram_fraction(0, %s, sum by (%s) (rate(%s%s[%s])))", bound, by, histogram, braces(selector), window))
 }
 

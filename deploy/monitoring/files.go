@@ -23,10 +23,12 @@ func Files() (map[string][]byte, error) {
 		}
 		files[p] = b
 	}
+
 	object, err := ruleObject()
 	if err != nil {
 		return nil, err
 	}
+
 	files[objectPath] = object
 	for _, d := range Dashboards() {
 		b, err := d.JSON()

@@ -20,11 +20,13 @@ func TestPromtoolGatewaysAreALayerOfTheirOwn(t *testing.T) {
 		input = append(input, object{"series": operations + "_sum" + labels, "values": seconds},
 			object{"series": operations + "_count" + labels, "values": "0+60x10"}, object{"series": rate1m + labels, "values": "1+0x10"})
 	}
+
 	check := func(p Panel, want ...object) object {
 		expr := strings.NewReplacer(window, "5m", "$cluster", "db/a", "$node", ".*", "$namespace", ".*").Replace(p.Queries[0].Expr)
 		return object{"expr": "sum by (layer) (" + expr + ")", "eval_time": "10m", "exp_samples": want}
 	}
-	panels, one := gatewayRow().Panels, object{"labels": "{}", "value": 1}
+	panels := gatewayRow().Panels
+	one := object{"labels": "{}", "value": 1}
 	checks := []object{
 		check(panels[0], object{"labels": `{layer="gateway"}`, "value": 8}, object{"labels": `{layer="data nodes"}`, "value": 1}),
 		check(panels[1]), check(panels[3], one), check(fleetPage().Rows[0].Panels[1], one),

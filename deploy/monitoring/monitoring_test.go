@@ -37,6 +37,7 @@ func TestGeneratedFilesAreFresh(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, string(want), string(have), "%s is stale: run make generate", path)
 	}
+
 	for _, dir := range []string{"monitoring/rules", "monitoring/dashboards", "helm/mooring/files"} {
 		require.NoError(t, filepath.WalkDir(filepath.Join(deploy, dir), func(path string, d fs.DirEntry, err error) error {
 			require.NoError(t, err)
@@ -62,11 +63,13 @@ func TestRuleNames(t *testing.T) {
 				require.Regexp(t, `^[a-z_]+:[a-z_]+:[a-z0-9_]+$`, r.Record)
 				continue
 			}
+
 			require.Regexp(t, `^(DB|Mooring)[A-Za-z]+$`, r.Alert)
 			severities := []string{critical, warning}
 			if r.Alert == "MooringExperimentRunning" {
 				severities = []string{none}
 			}
+
 			require.Contains(t, severities, r.Labels["severity"])
 			for _, a := range []string{"summary", "description", "runbook"} {
 				require.NotEmpty(t, r.Annotations[a], "%s has no %s", name, a)
@@ -88,6 +91,7 @@ func TestPagesNamedInRunbooksExist(t *testing.T) {
 			}
 		}
 	}
+
 	page := regexp.MustCompile(`Mooring / [A-Z][a-z]+`)
 	part := regexp.MustCompile(`(?:panel|row) "([^"]+)"`)
 	found := 0
@@ -133,7 +137,8 @@ func (p page) variables() map[string]bool {
 
 func pages(t *testing.T) (map[string]page, map[string]string) {
 	t.Helper()
-	found, texts := map[string]page{}, map[string]string{}
+	found := map[string]page{}
+	texts := map[string]string{}
 	for path, b := range rendered(t) {
 		if filepath.Dir(path) != dashboardsPath {
 			continue
@@ -142,7 +147,8 @@ func pages(t *testing.T) (map[string]page, map[string]string) {
 		require.NoError(t, json.Unmarshal(b, &p), path)
 		require.NotContains(t, found, p.UID, "two pages have this uid")
 		require.Equal(t, p.UID+".json", filepath.Base(path))
-		found[p.UID], texts[p.UID] = p, string(b)
+		found[p.UID] = p
+		texts[p.UID] = string(b)
 	}
 	return found, texts
 }
@@ -174,9 +180,11 @@ func TestPagesAreWellFormed(t *testing.T) {
 					taken[[2]int{x, y}] = panel.ID
 				}
 			}
+
 			if panel.Type == "row" {
 				continue
 			}
+
 			require.Equal(t, "${datasource}", panel.Datasource.UID)
 			require.NotEmpty(t, panel.Targets)
 			for _, target := range panel.Targets {
@@ -219,7 +227,11 @@ func TestLinksResolve(t *testing.T) {
 			}
 		}
 	}
-	for _, way := range []string{"mooring-fleet>mooring-cluster", "mooring-cluster>mooring-instance", "mooring-instance>mooring-digest", "mooring-digest>mooring-instance"} {
+
+	for _, way := range []string{
+		"mooring-fleet>mooring-cluster", "mooring-cluster>mooring-instance", "mooring-instance>mooring-digest",
+		"mooring-digest>mooring-instance",
+	} {
 		require.True(t, reached[way], "nothing on the way %s", way)
 	}
 }

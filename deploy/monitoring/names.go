@@ -20,6 +20,7 @@ func Names(expr string) []string {
 	for _, re := range []*regexp.Regexp{quoted, bracketed, grouping, offsetModifier, number} {
 		expr = re.ReplaceAllString(expr, " ")
 	}
+
 	var names []string
 	for _, w := range word.FindAllString(expr, -1) {
 		w = strings.TrimSpace(w)

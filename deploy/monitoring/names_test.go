@@ -26,6 +26,7 @@ func served(t *testing.T) map[string]string {
 	for _, m := range regexp.MustCompile("(?m)^\\| `([a-zA-Z0-9_:]+)` \\| ([a-z, ]+) \\|").FindAllStringSubmatch(string(b), -1) {
 		names[m[1]] = m[2]
 	}
+
 	require.Greater(t, len(names), 30)
 	sources := contract.Sources(t, "../../controller")
 	b = nil
@@ -34,6 +35,7 @@ func served(t *testing.T) map[string]string {
 		require.NoError(t, err)
 		b = append(b, source...)
 	}
+
 	own := regexp.MustCompile(`(?:Name: |NewDesc\()"(mooring_controller_[a-z_]+)"`).FindAllStringSubmatch(string(b), -1)
 	require.Greater(t, len(own), 10)
 	for _, m := range own {
@@ -43,7 +45,8 @@ func served(t *testing.T) map[string]string {
 }
 
 func TestNames(t *testing.T) {
-	require.Equal(t, []string{"a_total", "b:c:d5m", "up"}, Names(`sum by (x, y) (rate(a_total{l="m_n",k=~"o(p)"}[5m])) / on (x) group_left (z) b:c:d5m > 1e3 and up offset 5h == 0.5`))
+	require.Equal(t, []string{"a_total", "b:c:d5m", "up"},
+		Names(`sum by (x, y) (rate(a_total{l="m_n",k=~"o(p)"}[5m])) / on (x) group_left (z) b:c:d5m > 1e3 and up offset 5h == 0.5`))
 }
 
 func TestEveryNameIsServed(t *testing.T) {
@@ -51,11 +54,13 @@ func TestEveryNameIsServed(t *testing.T) {
 	for _, n := range foreignNames {
 		known[n] = ""
 	}
+
 	for _, g := range recordings() {
 		for _, r := range g.Rules {
 			known[r.Record] = "recorded"
 		}
 	}
+
 	check := func(where, expr string) {
 		t.Helper()
 		names := Names(expr)
@@ -74,6 +79,7 @@ func TestEveryNameIsServed(t *testing.T) {
 			check(r.Record+r.Alert, r.Expr)
 		}
 	}
+
 	for _, d := range Dashboards() {
 		for _, v := range d.Variables {
 			check(d.UID+" variable "+v.Name, v.Metric)

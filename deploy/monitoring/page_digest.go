@@ -7,12 +7,19 @@ func digestPage() Dashboard {
 	const byOne = "node, instance, digest"
 	name := "{{digest}} {{instance}}"
 	info := fmt.Sprintf("max by (digest, db_operation_name, query) (db_query_digest_info{%s})", chosenDigest)
-	calls, seconds := countRate(digests, chosenDigest, byOne, window), sumRate(digests, chosenDigest, byOne, window)
+	calls := countRate(digests, chosenDigest, byOne, window)
+	seconds := sumRate(digests, chosenDigest, byOne, window)
 	load := loadOfDigests(chosenDigest, byOne, window)
 	return Dashboard{
 		UID: uidDigest, Title: "Mooring / Digest", Description: "Call rate and duration of one statement digest, by instance.",
 		Variables: append(locationVariables(),
-			Variable{Name: "instance", Label: "Instance", Metric: `mooring_instance_info{node=~"$node",namespace=~"$namespace"}`, By: "instance", All: true},
+			Variable{
+				Name:   "instance",
+				Label:  "Instance",
+				Metric: `mooring_instance_info{node=~"$node",namespace=~"$namespace"}`,
+				By:     "instance",
+				All:    true,
+			},
 			Variable{Name: "digest", Label: "Digest", Metric: fmt.Sprintf("%s{%s}", digestLoad, chosen), By: "digest", All: true}),
 		Rows: []Row{
 			{"Statement", []Panel{
@@ -24,21 +31,26 @@ func digestPage() Dashboard {
 				lines("Calls/s", "ops", 12, q(withBatched(calls, rate(batched, chosenDigest, byOne, window)), name)).linked(toInstance()),
 				lines("Mean duration", "s", 12, q(share(seconds, calls), name)).linked(toInstance()),
 				lines("Share of the instance's load", "percentunit", 12,
-					q(fmt.Sprintf("(%s) / on (node, instance) group_left () ((%s) > 0)", load, loadOfInstances(chosen, "node, instance", window)), name)).upTo(1),
-				lines("Rows per call", "short", 12, q(share(ofDigests(panelRate, "db_query_digest_rows_total", chosenDigest, byOne), calls), name)).
+					q(fmt.Sprintf("(%s) / on (node, instance) group_left () ((%s) > 0)", load,
+						loadOfInstances(chosen, "node, instance", window)), name)).upTo(1),
+				lines("Rows per call", "short", 12,
+					q(share(ofDigests(panelRate, "db_query_digest_rows_total", chosenDigest, byOne), calls), name)).
 					about("Rows returned or affected, if the protocol reports them."),
 				lines("Errors/s", "ops", 12, q(knownDigestErrors(panelRate, chosenDigest, byOne), name)).
 					orUnknown().about(aboutUnread),
 				lines("Finished statements by wait class", "short", 12,
-					q(rate("db_query_digest_time_seconds_total", and(chosenDigest, atDataNodes), "wait_class", window), "{{wait_class}}")).stacked().about(aboutWaitClasses),
+					q(rate("db_query_digest_time_seconds_total", and(chosenDigest, atDataNodes), "wait_class", window),
+						"{{wait_class}}")).stacked().about(aboutWaitClasses),
 				lines("Abandoned/s", "ops", 12, q(rate("db_query_digest_abandoned_total", chosenDigest, byOne, window), name)).
 					about("Calls whose client was gone before the reply."),
 			}},
 			{"By instance", []Panel{
 				table("Totals for the last hour", 24,
-					column(withBatched(countIncrease(digests, chosenDigest, byOne), increase(batched, chosenDigest, byOne)), "Calls", "short"),
+					column(withBatched(countIncrease(digests, chosenDigest, byOne), increase(batched, chosenDigest, byOne)), "Calls",
+						"short"),
 					column(sumIncrease(digests, chosenDigest, byOne), "Time", "s"),
-					column(share(sumIncrease(digests, chosenDigest, byOne), countIncrease(digests, chosenDigest, byOne)), "Mean", "s", lowerIsBetter(0.1, 1)...),
+					column(share(sumIncrease(digests, chosenDigest, byOne), countIncrease(digests, chosenDigest, byOne)), "Mean", "s",
+						lowerIsBetter(0.1, 1)...),
 					column(ofDigests(increase, "db_query_digest_rows_total", chosenDigest, byOne), "Rows", "short"),
 					column(knownDigestErrors(increase, chosenDigest, byOne), "Errors", "short", lowerIsBetter(1, 100)...),
 				).orUnknown().linked(toInstance()).tall(12),

@@ -22,7 +22,8 @@ func fleetPage() Dashboard {
 				stat("Operations/s", "ops", 4, fmt.Sprintf("sum(%s)", once(rate1m))),
 				errorStat(and(inFleet, atDataNodes)),
 				stat("Slowest p99", "s", 4, fmt.Sprintf("max(%s)", in(p99)), lowerIsBetter(0.1, 1)...),
-				stat("Alerts firing", "short", 4, `count(ALERTS{alertname=~"(DB|Mooring).+",alertstate="firing"}) or vector(0)`, lowerIsBetter(1, 5)...),
+				stat("Alerts firing", "short", 4, `count(ALERTS{alertname=~"(DB|Mooring).+",alertstate="firing"}) or vector(0)`,
+					lowerIsBetter(1, 5)...),
 				stat("Agents not scraped", "short", 4, "count(up{"+agentJob+"} == 0) or vector(0)", lowerIsBetter(1, 2)...),
 			}},
 			{"Clusters and instances", []Panel{
@@ -43,17 +44,21 @@ func fleetPage() Dashboard {
 				).orUnknown().linked(toInstance()).tall(10).about(aboutUnread),
 			}},
 			{"Over time", []Panel{
-				lines("Operations/s by engine", "ops", 12, q(fmt.Sprintf("sum by (db_system_name) (%s)", once(rate1m)), "{{db_system_name}}")).stacked(),
+				lines("Operations/s by engine", "ops", 12,
+					q(fmt.Sprintf("sum by (db_system_name) (%s)", once(rate1m)), "{{db_system_name}}")).stacked(),
 				lines("Load, top 10", "short", 12, q(top(10, in(load5m)), "{{instance}}")).linked(toInstance()),
 				lines("p99, top 10", "s", 12, q(top(10, in(p99)), "{{instance}}")).linked(toInstance()),
 				lines("Error ratio, top 10", "percentunit", 12, q(top(10, knownErrorRatio(inFleet)), "{{instance}}")).
 					linked(toInstance()).orUnknown().about(aboutUnread),
 				lines("Latency SLO", "percentunit", 12, q(fmt.Sprintf("bottomk(10, %s)", in(sloRatio("1h"))), "{{instance}}")).
 					linked(toInstance()).upTo(1).about("Fraction of the last hour's statements that completed within 100 ms. The objective is 99.9%. Dumps, loads, DDL, maintenance and cursors are excluded."),
-				lines("Replication lag, top 10", "s", 12, q(top(10, in("db_replication_lag_seconds")), "{{instance}}")).linked(toInstance()).limits(lowerIsBetter(10, 30)).
+				lines("Replication lag, top 10", "s", 12,
+					q(top(10, in("db_replication_lag_seconds")), "{{instance}}")).linked(toInstance()).limits(lowerIsBetter(10, 30)).
 					about("Requires active probes (spec.probe in the DatabasePolicy)."),
-				lines("CPU usage, top 10", "short", 12, q(top(10, rate("mooring_instance_cpu_usage_seconds_total", inFleet, byInstance, window)), "{{instance}}")).linked(toInstance()).about("In CPU cores."),
-				lines("Injected faults", "short", 12, q(fmt.Sprintf("sum by (kind) (mooring_fault_active{%s}) or vector(0)", inFleet), "{{kind}}")).
+				lines("CPU usage, top 10", "short", 12, q(top(10, rate("mooring_instance_cpu_usage_seconds_total", inFleet, byInstance,
+					window)), "{{instance}}")).linked(toInstance()).about("In CPU cores."),
+				lines("Injected faults", "short", 12,
+					q(fmt.Sprintf("sum by (kind) (mooring_fault_active{%s}) or vector(0)", inFleet), "{{kind}}")).
 					about("Faults that Mooring is currently injecting."),
 			}},
 		},

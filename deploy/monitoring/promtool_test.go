@@ -88,6 +88,7 @@ func promtoolTests() map[string][]any {
 		add(c.alert, promtoolTest(c.alert+" fires", c.fires, firing, c.at, one))
 		add(c.alert, promtoolTest(c.alert+" does not fire", c.quiet, firing, c.at, nil))
 	}
+
 	for _, c := range recordCases() {
 		want := []any{map[string]any{"labels": "{" + c.labels + "}", "value": c.want}}
 		add(c.record, promtoolTest(c.record, c.input, "round(1000 * "+c.record+")", c.at, want))
@@ -113,6 +114,7 @@ func groupsFor(rule string) []Group {
 				needed[name] = true
 			}
 		}
+
 		if len(rules) > 0 {
 			g.Rules = rules
 			groups = slices.Insert(groups, 0, g)
@@ -157,10 +159,12 @@ func TestEveryRuleHasItsCases(t *testing.T) {
 		require.NotEmpty(t, c.quiet, c.alert)
 		tested[c.alert] = true
 	}
+
 	for _, c := range recordCases() {
 		require.NotZero(t, c.want, "%s: 0 is also what a mistake gives", c.record)
 		tested[c.record] = true
 	}
+
 	for _, g := range Groups() {
 		for _, r := range g.Rules {
 			require.True(t, tested[r.Record+r.Alert], "%s has no case", r.Record+r.Alert)

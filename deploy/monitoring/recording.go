@@ -50,6 +50,7 @@ func recordings() []Group {
 	for _, w := range sloWindows() {
 		slo.Rules = append(slo.Rules, record(sloRatio(w), withinObjective(w)))
 	}
+
 	return []Group{
 		{Name: "mooring-recording-statements", Rules: []Rule{
 			record(clusterInfo, clusters()),
@@ -60,7 +61,8 @@ func recordings() []Group {
 			record(p50, quantile("0.5", operations, interactiveOnly, bySystem, "5m")),
 			record(p95, quantile("0.95", operations, interactiveOnly, bySystem, "5m")),
 			record(p99, quantile("0.99", operations, interactiveOnly, bySystem, "5m")),
-			record(ttfbShare, share(sumRate(firstByte, statementsOnly, bySystem, "5m"), sumRate(operations, statementsOnly, bySystem, "5m"))),
+			record(ttfbShare,
+				share(sumRate(firstByte, statementsOnly, bySystem, "5m"), sumRate(operations, statementsOnly, bySystem, "5m"))),
 			record(blockedShare, share(blockedRate(interactiveOnly, bySystem, "5m"), sumRate(operations, interactiveOnly, bySystem, "5m"))),
 			record(digestLoad, loadOfDigests("", byDigest, "5m")),
 		}},
@@ -78,7 +80,8 @@ func recordings() []Group {
 		{Name: "mooring-recording-replication", Rules: []Rule{
 			// Record 0 for other roles, because changes() does not count a series that disappears.
 			record(primary, fmt.Sprintf(`max by (%[1]s) (db_role{role="primary"}) or 0 * max by (%[1]s) (db_role)`, byInstance)),
-			record(primaries, fmt.Sprintf(`count by (cluster) (%s{cluster!~"(.*/)?-"} and on (%s) (%s == 1))`, clusterInfo, byInstance, primary)),
+			record(primaries,
+				fmt.Sprintf(`count by (cluster) (%s{cluster!~"(.*/)?-"} and on (%s) (%s == 1))`, clusterInfo, byInstance, primary)),
 		}},
 		slo,
 		// This rule reads a week of data for each series, so it runs less often.

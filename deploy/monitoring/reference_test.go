@@ -18,7 +18,10 @@ var labelTemplate = regexp.MustCompile(`\{\{ \$labels\.(\w+) \}\}`)
 var manualPage = regexp.MustCompile(`docs/([a-z-]+\.md)`)
 
 func TestReferenceDocs(t *testing.T) {
-	const path, marker = "../../docs/alerts.md", "<!-- Generated below this line by make generate. -->\n"
+	const (
+		path   = "../../docs/alerts.md"
+		marker = "<!-- Generated below this line by make generate. -->\n"
+	)
 	have, err := os.ReadFile(path)
 	require.NoError(t, err)
 	intro, _, found := strings.Cut(string(have), marker)

@@ -29,6 +29,7 @@ func (d Dashboard) JSON() ([]byte, error) {
 	for _, v := range d.Variables {
 		b.WithVariable(v.builder())
 	}
+
 	var id uint32
 	for _, r := range d.Rows {
 		id++
@@ -38,13 +39,16 @@ func (d Dashboard) JSON() ([]byte, error) {
 			b.WithPanel(panelBuilder{p, id})
 		}
 	}
+
 	page, err := b.Build()
 	if err != nil {
 		return nil, fmt.Errorf("build dashboard %s: %w", d.UID, err)
 	}
+
 	// Set these fields directly: the builders have no setters for SchemaVersion and Refresh, and would
 	// move the links into a menu.
-	page.SchemaVersion, page.Links = schemaVersion, d.navigation()
+	page.SchemaVersion = schemaVersion
+	page.Links = d.navigation()
 	page.Templating.List[0].Refresh = new(dashboard.VariableRefreshOnDashboardLoad)
 	text, err := json.MarshalIndent(page, "", " ")
 	if err != nil {
@@ -104,21 +108,25 @@ func (p panelBuilder) Build() (dashboard.Panel, error) {
 	if p.Unknown {
 		b.NoValue("unknown")
 	}
+
 	if p.Top != 0 {
 		b.Max(p.Top)
 	}
 	if p.Kind == Table {
 		p.addColumns(b)
 	}
+
 	panel, err := b.Build()
 	if err != nil {
 		return panel, err
 	}
+
 	defaults := &panel.FieldConfig.Defaults
 	defaults.Thresholds = thresholds(p.Steps)
 	if p.Link != nil && p.Kind != Table {
 		defaults.Links = p.Link.dataLinks("__field.labels")
 	}
+
 	panel.Options = p.style(defaults)
 	return panel, nil
 }
@@ -136,15 +144,22 @@ func (p Panel) style(defaults *dashboard.FieldConfig) any {
 			ThresholdsStyle: &common.GraphThresholdsStyleConfig{Mode: common.GraphThresholdsStyleModeOff},
 		}
 		if p.Stack {
-			graph.Stacking.Mode, graph.FillOpacity = new(common.StackingModeNormal), new(40.0)
+			graph.Stacking.Mode = new(common.StackingModeNormal)
+			graph.FillOpacity = new(40.0)
 		}
+
 		if len(p.Steps) > 0 {
 			graph.ThresholdsStyle.Mode = common.GraphThresholdsStyleModeLine
 		}
-		defaults.Custom, defaults.Color = graph, &dashboard.FieldColor{Mode: dashboard.FieldColorModeIdPaletteClassic}
+
+		defaults.Custom = graph
+		defaults.Color = &dashboard.FieldColor{Mode: dashboard.FieldColorModeIdPaletteClassic}
 		o := timeseries.NewOptions()
-		o.Legend.ShowLegend, o.Legend.DisplayMode, o.Legend.Calcs = true, common.LegendDisplayModeTable, []string{"lastNotNull", "max"}
-		o.Tooltip.Mode, o.Tooltip.Sort = common.TooltipDisplayModeMulti, common.SortOrderDescending
+		o.Legend.ShowLegend = true
+		o.Legend.DisplayMode = common.LegendDisplayModeTable
+		o.Legend.Calcs = []string{"lastNotNull", "max"}
+		o.Tooltip.Mode = common.TooltipDisplayModeMulti
+		o.Tooltip.Sort = common.SortOrderDescending
 		return o
 	case Stat:
 		defaults.Color = &dashboard.FieldColor{Mode: dashboard.FieldColorModeIdThresholds}
@@ -157,11 +172,13 @@ func (p Panel) style(defaults *dashboard.FieldConfig) any {
 		o := heatmap.NewOptions()
 		o.YAxis = heatmap.YAxisConfig{Unit: new(p.unit()), AxisPlacement: new(common.AxisPlacementLeft)}
 		o.RowsFrame = &heatmap.RowsHeatmapOptions{Layout: new(common.HeatmapCellLayoutAuto)}
-		o.Color.Mode, o.Color.Scale = new(heatmap.HeatmapColorModeScheme), new(heatmap.HeatmapColorScaleExponential)
+		o.Color.Mode = new(heatmap.HeatmapColorModeScheme)
+		o.Color.Scale = new(heatmap.HeatmapColorScaleExponential)
 		o.Tooltip = heatmap.HeatmapTooltip{Mode: common.TooltipDisplayModeSingle, YHistogram: new(false)}
 		o.ShowValue = common.VisibilityModeNever
 		return o
 	}
+
 	defaults.Custom = tablepanel.FieldConfig{Align: common.FieldTextAlignmentAuto, Filterable: new(true)}
 	return tablepanel.Options{ShowHeader: true}
 }
@@ -195,20 +212,24 @@ func (p Panel) target(i int, query Query) *prometheus.DataqueryBuilder {
 
 // addColumns joins a table's queries by their labels, and gives the columns their names, units, colors and links.
 func (p Panel) addColumns(b *dashboard.PanelBuilder) {
-	hidden, names := map[string]bool{"Time": true}, map[string]string{}
+	hidden := map[string]bool{"Time": true}
+	names := map[string]string{}
 	for _, column := range p.Hide {
 		hidden[column] = true
 	}
+
 	for i, query := range p.Queries {
 		column := "Value #" + refID(i)
 		if len(p.Queries) == 1 {
 			column = "Value"
 		}
+
 		names[column] = query.Legend
 		if query.Legend == "" {
 			hidden[column] = true
 			continue
 		}
+
 		properties := []dashboard.DynamicConfigValue{{Id: "unit", Value: query.Unit}}
 		if len(query.Steps) > 0 {
 			properties = append(properties, dashboard.DynamicConfigValue{Id: "thresholds", Value: thresholds(query.Steps)},
@@ -216,11 +237,13 @@ func (p Panel) addColumns(b *dashboard.PanelBuilder) {
 		}
 		b.OverrideByName(query.Legend, properties)
 	}
+
 	if p.Link != nil {
 		for _, variable := range slices.Sorted(maps.Keys(p.Link.Vars)) {
 			b.OverrideByName(p.Link.Vars[variable], []dashboard.DynamicConfigValue{{Id: "links", Value: p.Link.dataLinks("__data.fields")}})
 		}
 	}
+
 	b.Transformations([]dashboard.DataTransformerConfig{
 		{Id: "merge", Options: struct{}{}},
 		{Id: "organize", Options: map[string]any{"excludeByName": hidden, "indexByName": struct{}{}, "renameByName": names}},

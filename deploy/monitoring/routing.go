@@ -25,16 +25,20 @@ func addRouting(r *Rule) {
 	case strings.Contains(summary, onNode):
 		return
 	case strings.Contains(summary, "$labels.instance"):
-		selector, values = "namespace='%s',pod='%s'", "$labels.namespace $labels.pod"
+		selector = "namespace='%s',pod='%s'"
+		values = "$labels.namespace $labels.pod"
 	case strings.Contains(summary, "$labels.cluster"):
-		selector, values = "db_cluster='%s'", "$labels.cluster"
+		selector = "db_cluster='%s'"
+		values = "$labels.cluster"
 	case strings.Contains(summary, "$labels.policy"):
-		selector, values = "policy='%[1]s/%[2]s'", "$labels.namespace $labels.policy"
+		selector = "policy='%[1]s/%[2]s'"
+		values = "$labels.namespace $labels.policy"
 		// The controller's alerts last as long as a node, and with it the agent, is down.
 		lookup += " or on () group by (LABEL) (last_over_time(SERIES[1w]))"
 	default:
 		return
 	}
+
 	template := fmt.Sprintf(`{{ $r := printf %q %s | query }}`, lookup, values) +
 		`{{ if eq (len $r) 1 }}{{ or (first $r | label "LABEL") "-" }}{{ else }}-{{ end }}`
 	for _, label := range []string{"db_cluster", "grade"} {

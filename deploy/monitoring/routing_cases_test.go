@@ -18,7 +18,9 @@ func routed(cluster, grade, values string) series {
 }
 
 func routingCases() []alertCase {
-	fast, slow, slowed := statements(1, 600, 0, 600, 0), statements(1, 0, 600, 0, 600), statements(60, 600, 0, 0, 600)
+	fast := statements(1, 600, 0, 600, 0)
+	slow := statements(1, 0, 600, 0, 600)
+	slowed := statements(60, 600, 0, 0, 600)
 	access := func(values string) series {
 		return of("db_server_unexpected_access_total", and(id, `kind="drop"`), values)
 	}

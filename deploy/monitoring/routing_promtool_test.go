@@ -49,10 +49,12 @@ func TestPromtoolAlertsCarryClusterAndGrade(t *testing.T) {
 		expr := `count by (db_cluster, grade) (ALERTS{alertstate="firing",alertname="` + c.alert + `"})`
 		tests = append(tests, promtoolTest(c.name, c.input, expr, 30, []any{map[string]any{"labels": c.want, "value": 1}}))
 	}
+
 	groups := Groups()
 	for i := range groups {
 		groups[i].Rules = slices.DeleteFunc(groups[i].Rules, func(r Rule) bool { return !needed[r.Record+r.Alert] })
 	}
+
 	rules, err := ruleFile(groups)
 	require.NoError(t, err)
 	cases, err := yaml.Marshal(map[string]any{"rule_files": []string{"rules.yaml"}, "tests": tests})
@@ -152,7 +154,9 @@ func onPod(t *testing.T, pod string, names ...string) (all []postedAlert) {
 	for _, name := range names {
 		name, kind, _ := strings.Cut(name, ":")
 		a := shipped(t, name, "shop/orders", "Normal")
-		a.Labels["namespace"], a.Labels["pod"], a.Labels["kind"] = "shop", pod, kind
+		a.Labels["namespace"] = "shop"
+		a.Labels["pod"] = pod
+		a.Labels["kind"] = kind
 		all = append(all, a)
 	}
 	return all
@@ -160,7 +164,8 @@ func onPod(t *testing.T, pod string, names ...string) (all []postedAlert) {
 
 func TestAlertmanagerMutesOutagesOnlyOnTargets(t *testing.T) {
 	names := []string{"DBAuditIncomplete", "DBCriticalFinding:oom-kill", "DBDiskNearlyFull", "DBDown", "DBReplicationLag"}
-	url, alerts := startAlertmanager(t), slices.Concat(
+	url := startAlertmanager(t)
+	alerts := slices.Concat(
 		onPod(t, "", "MooringExperimentRunning"), onPod(t, "orders-1", append(names, "MooringExperimentRunning")...))
 	const sources = "discard : MooringExperimentRunning MooringExperimentRunning"
 	requireGroups(t, url, alerts, sources, "databases shop/orders: DBAuditIncomplete")

@@ -50,7 +50,9 @@ func TestPromtoolPanelsShowNoErrorsOfUnreadTraffic(t *testing.T) {
 	check(errorStat(`instance="compressed"`).Queries[0].Expr)
 	check(errorStat(`instance="encrypted"`).Queries[0].Expr)
 
-	cases, err := yaml.Marshal(map[string]any{"tests": []map[string]any{{"interval": "1m", "input_series": input, "promql_expr_test": checks}}})
+	cases, err := yaml.Marshal(map[string]any{
+		"tests": []map[string]any{{"interval": "1m", "input_series": input, "promql_expr_test": checks}},
+	})
 	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "cases.yaml")
 	require.NoError(t, os.WriteFile(file, cases, 0o644))

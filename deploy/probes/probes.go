@@ -112,5 +112,7 @@ func SystemDatabases(engine state.Engine) []string {
 	if engine == state.PostgreSQL {
 		return []string{"mooring_canary"}
 	}
-	return []string{"information_schema", "performance_schema", "mysql", "sys", "mysql_innodb_cluster_metadata", "mooring", "mooring_canary"}
+	return []string{
+		"information_schema", "performance_schema", "mysql", "sys", "mysql_innodb_cluster_metadata", "mooring", "mooring_canary",
+	}
 }

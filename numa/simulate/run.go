@@ -63,6 +63,7 @@ func Run(ctx context.Context, c Config, trace []Event, way Way) (Result, error) 
 		if err := ctx.Err(); err != nil {
 			return Result{}, err
 		}
+
 		for ; next < len(trace) && trace[next].Hour <= f.hour; next++ {
 			if err := f.apply(&trace[next]); err != nil {
 				return Result{}, fmt.Errorf("event %d: %w", next+1, err)
@@ -75,6 +76,7 @@ func Run(ctx context.Context, c Config, trace []Event, way Way) (Result, error) 
 			}
 		}
 	}
+
 	r := &f.result
 	days := float64(c.Days)
 	r.Instances /= days
@@ -97,6 +99,7 @@ func newFleet(c Config, way Way) *fleet {
 	for i := range sets {
 		sets[i] = numa.NewCPUSet(i)
 	}
+
 	random := rand.New(rand.NewPCG(c.Seed, 1))
 	for i := range f.machines {
 		m := &f.machines[i]
@@ -120,6 +123,7 @@ func Topology(c Config) *numa.Topology {
 			cpus = append(cpus, cpu)
 			n.Cores = append(n.Cores, []int{cpu})
 		}
+
 		n.CPUs = numa.NewCPUSet(cpus...)
 		n.Caches = []numa.CPUSet{n.CPUs}
 		for other := range c.Nodes {
@@ -133,8 +137,10 @@ func Topology(c Config) *numa.Topology {
 func (f *fleet) apply(e *Event) error {
 	r, there := f.residents[e.ID]
 	if there == (e.Kind == Arrive) {
-		return fmt.Errorf("%s of %q: %s", e.Kind, e.ID, map[bool]string{true: "the instance already exists", false: "no such instance"}[there])
+		return fmt.Errorf("%s of %q: %s", e.Kind, e.ID,
+			map[bool]string{true: "the instance already exists", false: "no such instance"}[there])
 	}
+
 	switch e.Kind {
 	case Arrive:
 		r = &resident{node: -1, moved: -1000, memory: make([]int64, f.Nodes)}
@@ -172,6 +178,7 @@ func (f *fleet) arrive(r *resident) {
 			f.result.Placed++
 			return
 		}
+
 		m.total.tried = f.arrivals
 		f.result.TurnedAway++
 	}
@@ -179,17 +186,21 @@ func (f *fleet) arrive(r *resident) {
 
 // emptiest returns the least allocated machine that fits w and has not been tried yet.
 func (f *fleet) emptiest(w *numa.Workload) *machine {
-	best, most := -1, 0.0
-	forCPU, forMemory := 1/float64(f.CPUs*1000), 1/float64(f.MemoryBytes)
+	best := -1
+	most := 0.0
+	forCPU := 1 / float64(f.CPUs*1000)
+	forMemory := 1 / float64(f.MemoryBytes)
 	for i := range f.totals {
 		t := &f.totals[i]
 		if t.tried == f.arrivals || t.cpu < w.CPUMillicores || t.memory < w.MemoryBytes {
 			continue
 		}
 		if free := float64(t.cpu)*forCPU + float64(t.memory)*forMemory; best < 0 || free > most {
-			best, most = i, free
+			best = i
+			most = free
 		}
 	}
+
 	if best < 0 {
 		return nil
 	}
@@ -198,7 +209,9 @@ func (f *fleet) emptiest(w *numa.Workload) *machine {
 
 // assign assigns an instance to a node. Memory that does not fit there comes from the following nodes.
 func (f *fleet) assign(r *resident, m *machine, node int) {
-	r.machine, r.node, r.w.Nodes = m, node, m.sets[node]
+	r.machine = m
+	r.node = node
+	r.w.Nodes = m.sets[node]
 	m.cpu[node] -= r.w.CPUMillicores
 	m.total.cpu -= r.w.CPUMillicores
 	m.total.memory -= r.w.MemoryBytes
@@ -217,6 +230,7 @@ func (f *fleet) release(r *resident) {
 	if m == nil {
 		return
 	}
+
 	m.ledger.Remove(r.w.ID)
 	m.cpu[r.node] += r.w.CPUMillicores
 	m.total.cpu += r.w.CPUMillicores
@@ -224,15 +238,19 @@ func (f *fleet) release(r *resident) {
 	for i := range r.memory {
 		m.memory[i] += r.memory[i]
 	}
-	r.machine, r.w.Nodes = nil, numa.CPUSet{}
+
+	r.machine = nil
+	r.w.Nodes = numa.CPUSet{}
 }
 
 // resize resizes an instance on its current node, moves it to another node of the machine, or recreates
 // it.
 func (f *fleet) resize(r *resident, e *Event) {
-	m, home := r.machine, r.node
+	m := r.machine
+	home := r.node
 	f.release(r)
-	r.w.CPUMillicores, r.w.MemoryBytes = e.CPUMillicores, e.MemoryBytes
+	r.w.CPUMillicores = e.CPUMillicores
+	r.w.MemoryBytes = e.MemoryBytes
 	if m != nil && m.total.cpu >= r.w.CPUMillicores && m.total.memory >= r.w.MemoryBytes {
 		if node := f.way.choose(m, &r.w, home); node >= 0 {
 			f.assign(r, m, node)
@@ -242,6 +260,7 @@ func (f *fleet) resize(r *resident, e *Event) {
 			return
 		}
 	}
+
 	if m != nil {
 		f.result.Remade++
 	}
@@ -250,7 +269,8 @@ func (f *fleet) resize(r *resident, e *Event) {
 
 func (f *fleet) moved(r *resident) {
 	f.result.Moved++
-	r.moved, r.machine.lastMove = f.hour, f.hour
+	r.moved = f.hour
+	r.machine.lastMove = f.hour
 }
 
 // plan executes the daily rebalancing move on each machine.
@@ -264,10 +284,12 @@ func (f *fleet) plan() {
 			recent[r.machine][r.w.ID] = ago
 		}
 	}
+
 	for i := range f.machines {
 		m := &f.machines[i]
 		b := numa.Cautious()
-		b.Since, b.Moved = time.Duration(f.hour-m.lastMove)*time.Hour, recent[m]
+		b.Since = time.Duration(f.hour-m.lastMove) * time.Hour
+		b.Moved = recent[m]
 		for _, move := range m.ledger.Plan(b) {
 			r := f.residents[move.ID]
 			f.release(r)
@@ -287,6 +309,7 @@ func (f *fleet) measure() {
 			memory += b
 		}
 	}
+
 	for _, r := range f.residents {
 		if r.machine != nil {
 			f.result.Instances++
@@ -294,6 +317,7 @@ func (f *fleet) measure() {
 			remote += r.w.MemoryBytes - r.memory[r.node]
 		}
 	}
+
 	nodes := float64(f.Machines * f.Nodes)
 	f.result.StrandedCPU += float64(cpu) / nodes / float64(f.CPUs*1000)
 	f.result.StrandedMemory += float64(memory) / nodes / float64(f.MemoryBytes)

@@ -21,6 +21,7 @@ func TestMooringStrandsLessThanOthersAndMovesLittle(t *testing.T) {
 		require.NoError(t, err)
 		results[way.Name] = r
 	}
+
 	others := []string{"best fit by CPU", "kubelet", "random"}
 	for name, worse := range map[string][]string{"single-node": others, "pack": others, "mooring": {"single-node", "pack"}} {
 		ours := results[name]
@@ -50,12 +51,14 @@ func TestTheSameConfigHasTheSameResult(t *testing.T) {
 }
 
 func TestMachinesAreFilledAsAsked(t *testing.T) {
-	cpu, memory := map[string]int64{}, map[string]int64{}
+	cpu := map[string]int64{}
+	memory := map[string]int64{}
 	primaries := map[string]int{}
 	for _, e := range Generate(small) {
 		switch e.Kind {
 		case Arrive, Resize:
-			cpu[e.ID], memory[e.ID] = e.CPUMillicores, e.MemoryBytes
+			cpu[e.ID] = e.CPUMillicores
+			memory[e.ID] = e.MemoryBytes
 		case Leave:
 			delete(cpu, e.ID)
 			delete(memory, e.ID)
@@ -63,6 +66,7 @@ func TestMachinesAreFilledAsAsked(t *testing.T) {
 			primaries[e.ID[:strings.Index(e.ID, "-")]] += map[string]int{"primary": 1, "replica": -1}[e.Role]
 		}
 	}
+
 	share := func(used map[string]int64, all int64) float64 {
 		var sum int64
 		for _, u := range used {
@@ -89,15 +93,18 @@ func TestDeparturesFreeTheirCapacity(t *testing.T) {
 				f.plan()
 			}
 		}
+
 		for i := range f.machines {
 			for node := range small.Nodes {
 				require.GreaterOrEqual(t, f.machines[i].cpu[node], int64(0))
 				require.GreaterOrEqual(t, f.machines[i].memory[node], int64(0))
 			}
 		}
+
 		for id := range f.residents {
 			require.NoError(t, f.apply(&Event{Kind: Leave, ID: id}))
 		}
+
 		empty := newFleet(small, way)
 		for i := range f.machines {
 			require.Equal(t, empty.machines[i].cpu, f.machines[i].cpu)

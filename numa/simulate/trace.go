@@ -82,6 +82,7 @@ func Read(r io.Reader) ([]Event, error) {
 		if e.CPUMillicores < 0 || e.MemoryBytes < 0 {
 			return nil, fmt.Errorf("event %d: %q has a negative size", len(trace)+1, e.ID)
 		}
+
 		if e.Hour < 0 || len(trace) > 0 && e.Hour < trace[len(trace)-1].Hour {
 			return nil, fmt.Errorf("event %d: hour %d is earlier than the previous event", len(trace)+1, e.Hour)
 		}
@@ -138,6 +139,7 @@ func Generate(c Config) []Event {
 				g.resize(hour, c)
 			}
 		}
+
 		for next := g.draw(); g.fits(next.cpu, next.memory); next = g.draw() {
 			g.arrive(hour, next)
 		}
@@ -179,7 +181,9 @@ func (g *generator) arrive(hour int, c *cluster) {
 	g.clusters = append(g.clusters, c)
 	for m := range members {
 		e := c.event(hour, Arrive, m)
-		e.CPUMillicores, e.MemoryBytes, e.Cluster = c.cpu, c.memory, c.name
+		e.CPUMillicores = c.cpu
+		e.MemoryBytes = c.memory
+		e.Cluster = c.name
 		g.events = append(g.events, e)
 	}
 }
@@ -201,18 +205,24 @@ func (g *generator) failOver(hour int, c *cluster) {
 
 // resize doubles or halves the size of a cluster's members if possible, replicas first.
 func (g *generator) resize(hour int, c *cluster) {
-	cpu, memory := c.cpu*2, c.memory*2
+	cpu := c.cpu * 2
+	memory := c.memory * 2
 	if g.random.IntN(2) == 0 {
-		cpu, memory = c.cpu/2, c.memory/2
+		cpu = c.cpu / 2
+		memory = c.memory / 2
 	}
 	if cpu < 500 || cpu > int64(g.CPUs)*500 || memory > g.MemoryBytes/2 || !g.fits(cpu-c.cpu, memory-c.memory) {
 		return
 	}
+
 	g.take(cpu-c.cpu, memory-c.memory)
-	c.cpu, c.memory = cpu, memory
+	c.cpu = cpu
+	c.memory = memory
 	for m := range members {
 		e := c.event(hour, Resize, (c.primary+1+m)%members)
-		e.Role, e.CPUMillicores, e.MemoryBytes = "", cpu, memory
+		e.Role = ""
+		e.CPUMillicores = cpu
+		e.MemoryBytes = memory
 		g.events = append(g.events, e)
 	}
 }

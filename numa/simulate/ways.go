@@ -20,11 +20,17 @@ type Way struct {
 // Ways returns all strategies in display order.
 func Ways() []Way {
 	return []Way{
-		{"mooring", "the single-node policy, plus the best move from `mooringctl plan` on each machine once a day (a manual step)", byPolicy(numa.SingleNode), true},
+		{
+			"mooring", "the single-node policy, plus the best move from `mooringctl plan` on each machine once a day (a manual step)",
+			byPolicy(numa.SingleNode), true,
+		},
 		{"single-node", "only the single-node policy, which is the agent's default", byPolicy(numa.SingleNode), false},
 		{"pack", "only the pack policy", byPolicy("pack"), false},
 		{"best fit by CPU", "the node with the fewest free CPUs that are sufficient; memory from any node", bestFitByCPU, false},
-		{"kubelet", "Topology Manager with single-numa-node and static CPU and memory managers: the first node with capacity", kubelet, false},
+		{
+			"kubelet", "Topology Manager with single-numa-node and static CPU and memory managers: the first node with capacity",
+			kubelet, false,
+		},
 		{"random", "any node with enough CPUs; memory from any node", anyNode, false},
 	}
 }
@@ -33,7 +39,9 @@ func Ways() []Way {
 func byPolicy(policy string) func(m *machine, w *numa.Workload, home int) int {
 	return func(m *machine, w *numa.Workload, home int) int {
 		r := &m.request
-		r.Workload, r.Policy, r.Nodes = *w, policy, numa.CPUSet{}
+		r.Workload = *w
+		r.Policy = policy
+		r.Nodes = numa.CPUSet{}
 		if home >= 0 {
 			r.Nodes = m.sets[home]
 		}
@@ -71,6 +79,7 @@ func anyNode(m *machine, w *numa.Workload, home int) int {
 	if home >= 0 {
 		return m.stay(w, home)
 	}
+
 	var able []int
 	for i, free := range m.cpu {
 		if free >= w.CPUMillicores {

@@ -16,7 +16,8 @@ import (
 const (
 	// Costs are estimates, and a statement also spends time outside its plan. To halve the measured time, an index must
 	// quarter the cost, on a table that takes much longer to scan than a round trip.
-	confirmedCost, confirmedRows = 0.25, 5000
+	confirmedCost = 0.25
+	confirmedRows = 5000
 	// suggestedCost is the most that a plan may cost with all chosen indexes. Servers charge a cached page that an index
 	// fetches as a read from disk, so the real saving is usually larger.
 	suggestedCost = 0.75
@@ -27,9 +28,11 @@ const (
 	// tidbSelectivity is the share of a table up to which TiDB prefers an index to a scan.
 	tidbSelectivity = 0.01
 	// These limit the plans that a server makes for one statement.
-	maxCandidates, maxChosen = 12, 3
+	maxCandidates = 12
+	maxChosen     = 3
 	// These limit the agent's work, because each join is compared with the others.
-	maxTables, maxPredicates = 64, 256
+	maxTables     = 64
+	maxPredicates = 256
 )
 
 // Trial returns the cost of the statement's plan if some indexes existed. Their method is BTree or Hash.

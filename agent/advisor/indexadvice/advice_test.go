@@ -46,8 +46,12 @@ func advisedKeys(advice []Advice) string {
 }
 
 func TestSuggestions(t *testing.T) {
-	partial, unique, invalid := btree("a"), btree("a"), btree("a")
-	partial.Partial, unique.Unique, invalid.Invalid = true, true, true
+	partial := btree("a")
+	unique := btree("a")
+	invalid := btree("a")
+	partial.Partial = true
+	unique.Unique = true
+	invalid.Invalid = true
 	for _, c := range []struct {
 		conditions string
 		existing   catalog.Index
@@ -70,6 +74,7 @@ func TestSuggestions(t *testing.T) {
 	} {
 		assert.Equal(t, c.want, advisedKeys(scanOf(t, c.conditions, 1e5, c.existing).Suggest()), "%s with %v", c.conditions, c.existing)
 	}
+
 	assert.Regexp(t, "invalid", scanOf(t, "where a = 1", 1e5, invalid).Explain(nil).Gaps, "the index plan lists the gaps")
 	ordered := scanOf(t, "order by a limit 1", 1e5, btree("a"))
 	ordered.Reads[0].Index = "old"
@@ -106,10 +111,14 @@ func TestSuggestionsForJoins(t *testing.T) {
 		s, err := sqlshape.Parse(sqltext.PostgreSQL, join+c.filter)
 		require.NoError(t, err)
 		q := scanOf(t, "", c.rows, c.index)
-		q.Dialect, q.Structure = c.dialect, s.Query.Structure()
+		q.Dialect = c.dialect
+		q.Structure = s.Query.Structure()
 		if c.read.Examined > 0 {
-			q.Reads[0].Full, q.Reads[0].Examined, q.Reads[0].Runs = c.read.Full, c.read.Examined, c.read.Runs
+			q.Reads[0].Full = c.read.Full
+			q.Reads[0].Examined = c.read.Examined
+			q.Reads[0].Runs = c.read.Runs
 		}
+
 		for _, name := range []string{"u", "v"} {
 			other := scanOf(t, "", 1e5, primary, btree("b")).Reads[0].Table
 			other.Table = name
@@ -202,8 +211,13 @@ func TestAdviceFollowsTheValuesOfTheCalls(t *testing.T) {
 		"calls with few rows":   {conditions: "where a = $1", share: 0.9, usage: Usage{Rows: new(3.0)}, want: "(a)"},
 		"calls with many rows":  {conditions: "where a = $1", share: 0.9, usage: Usage{Rows: new(9e4)}},
 		"rows after a function": {conditions: "where a = $1 and g(b)", share: 0.9, usage: Usage{Rows: new(3.0)}, gap: true},
-		"rows up to a limit":    {conditions: "where a = $1 limit 3", share: 0.9, usage: Usage{Rows: new(3.0), Mean: 50 * time.Microsecond}, gap: true},
-		"calls too fast":        {conditions: "where a = $1", share: 0.001, usage: Usage{Mean: 50 * time.Microsecond}, gap: true},
+		"rows up to a limit": {
+			conditions: "where a = $1 limit 3",
+			share:      0.9,
+			usage:      Usage{Rows: new(3.0), Mean: 50 * time.Microsecond},
+			gap:        true,
+		},
+		"calls too fast": {conditions: "where a = $1", share: 0.001, usage: Usage{Mean: 50 * time.Microsecond}, gap: true},
 	} {
 		q := scanOf(t, c.conditions, 1e5)
 		q.Generic = strings.Contains(c.conditions, "$")

@@ -189,7 +189,8 @@ func (b *builder) reasonForNoIndex(f filter, name string) string {
 	case b.read.Table.TrigramSchema != "" && (f.search == pattern || f.search == substring), f.search == contains:
 		return "no index is searched for the condition on " + name + ", because of the column's type"
 	case f.search == pattern:
-		return "the pattern for " + name + " is a parameter: an index on the column helps only if no wildcard comes first; otherwise, " + remedy
+		return "the pattern for " + name +
+			" is a parameter: an index on the column helps only if no wildcard comes first; otherwise, " + remedy
 	case f.search == substring:
 		return "no B-tree serves the search for a substring of " + name + ": " + remedy
 	case f.search == unequal && b.Dialect == Postgres:

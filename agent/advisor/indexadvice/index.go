@@ -35,7 +35,8 @@ type Index struct {
 }
 
 func (x Index) equals(other Index) bool {
-	return x.Table.Name == other.Table.Name && x.Method == other.Method && x.OnlyNulls == other.OnlyNulls && slices.Equal(x.Keys, other.Keys)
+	return x.Table.Name == other.Table.Name && x.Method == other.Method && x.OnlyNulls == other.OnlyNulls &&
+		slices.Equal(x.Keys, other.Keys)
 }
 
 // Serves reports whether x makes another proposed index unnecessary.

@@ -18,18 +18,22 @@ func (q *Query) drivenJoins(r *Read) (all [][]catalog.Key) {
 		if !q.owns(r, p.Column) {
 			p.Column, p.Other = p.Other, p.Column
 		}
+
 		key, ok := q.keyOf(r, p.Column)
 		if !ok || !q.owns(r, p.Column) {
 			continue
 		}
+
 		own, _ := q.resolve(p.Column)
 		partner, known := q.resolve(p.Other) // a derived table is unknown, and usually short
 		if partner == own || known && !r.isRescanned() && !q.reachesFilter(partner, map[sqlshape.Table]bool{own: true}) {
 			continue
 		}
 		if !slices.Contains(partners, partner) {
-			partners, all = append(partners, partner), append(all, nil)
+			partners = append(partners, partner)
+			all = append(all, nil)
 		}
+
 		i := slices.Index(partners, partner)
 		all[i] = appendNew(all[i], key)
 	}
@@ -48,6 +52,7 @@ func (q *Query) reachesFilter(t sqlshape.Table, seen map[sqlshape.Table]bool) bo
 				return ok && r.isNamedBy(t) && !isFlag(r.Table, key)
 			})
 		}
+
 		partner, _ := q.resolve(p.Other)
 		if partner == t {
 			own, partner = partner, own

@@ -16,8 +16,9 @@ import (
 
 const (
 	// maxChanges limits the log, and maxAlike the lines of one kind that one reading adds to it.
-	maxChanges, maxAlike = 500, 10
-	maxValue             = 200
+	maxChanges = 500
+	maxAlike   = 10
+	maxValue   = 200
 	// versionKey is not the name of a setting.
 	versionKey = "the version"
 )
@@ -46,16 +47,19 @@ func (r *record) takeSettings(facts *catalog.Facts, now time.Time) (lines []stri
 	if _, incomplete := facts.Gaps[catalog.Settings]; incomplete {
 		return nil
 	}
+
 	values := map[string]string{versionKey: facts.Version}
 	for name, s := range facts.Settings {
 		values[name] = s.Value
 	}
+
 	shown := func(value string) string { return state.Truncate(cmp.Or(value, "empty"), maxValue, "…") }
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if was, known := r.Settings[name]; known && was != values[name] {
 			lines = append(lines, fmt.Sprintf("%s changed from %s to %s", name, shown(was), shown(values[name])))
 		}
 	}
+
 	r.Settings = values
 	r.log(agentpb.GroupSettings, now, lines)
 	return lines
@@ -93,6 +97,7 @@ func differences(was, is *agentpb.CheckResult) (lines []string) {
 	if was.Result != is.Result {
 		lines = append(lines, fmt.Sprintf("%s went from %s to %s", is.Name, was.Result, is.Result))
 	}
+
 	// What a cut list lacks may still exist.
 	lacks := func(c *agentpb.CheckResult, item *agentpb.CheckItem) bool {
 		same := func(x *agentpb.CheckItem) bool { return x.Object == item.Object }
@@ -103,6 +108,7 @@ func differences(was, is *agentpb.CheckResult) (lines []string) {
 			lines = append(lines, fmt.Sprintf("%s now reports %s", is.Name, item.Object))
 		}
 	}
+
 	for _, item := range was.Items {
 		if lacks(is, item) {
 			lines = append(lines, fmt.Sprintf("%s no longer reports %s", is.Name, item.Object))
@@ -115,7 +121,8 @@ func (r *record) takeAccounts(facts *catalog.Facts, now time.Time) {
 	if _, incomplete := facts.Gaps[catalog.Accounts]; incomplete {
 		return
 	}
-	accounts, was := map[string]string{}, r.Accounts
+	accounts := map[string]string{}
+	was := r.Accounts
 	for _, a := range facts.Accounts {
 		switch id := storedName(a.ID()); {
 		case !a.CanLogin:

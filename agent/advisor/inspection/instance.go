@@ -28,11 +28,15 @@ import (
 )
 
 const (
-	inspectEvery, pollEvery, saveEvery = 24 * time.Hour, time.Minute, time.Hour
+	inspectEvery = 24 * time.Hour
+	pollEvery    = time.Minute
+	saveEvery    = time.Hour
 	// An inspection is cut after inspectTime. The next may start after as long as it took.
-	inspectTime, pollTime = 10 * time.Minute, 10 * time.Second
+	inspectTime = 10 * time.Minute
+	pollTime    = 10 * time.Second
 	// A request waits retryAfter after a failed login. deniedPause is long, because each denial counts as an error of the instance.
-	retryAfter, deniedPause = 5 * time.Second, time.Hour
+	retryAfter  = 5 * time.Second
+	deniedPause = time.Hour
 )
 
 type job int
@@ -103,7 +107,8 @@ func (x *instance) declare(in *state.Instance) {
 	if b := basisOf(in.Declared); b != x.declared {
 		p := &agentpb.InspectionPolicy{}
 		_ = json.Unmarshal([]byte(b.Policy), p) // it is empty, or the agent has encoded it
-		x.declared, x.policy = b, rules.WithDefaults(p)
+		x.declared = b
+		x.policy = rules.WithDefaults(p)
 	}
 }
 
@@ -126,6 +131,7 @@ func (x *instance) observe(in *state.InstanceStatus, now time.Time) job {
 	if now.Sub(x.workload.sampled) >= pollEvery {
 		x.workload.sample(in, x.policy, now)
 	}
+
 	up := in.Active != nil && in.Active.Up != nil && *in.Active.Up
 	switch {
 	case x.busy, now.Before(x.notBefore):
@@ -157,7 +163,8 @@ func (x *instance) runSafely(job func()) {
 	var err error
 	defer x.locked(func() {
 		if err != nil {
-			x.notBefore, x.nextPoll = time.Now().Add(retryAfter), time.Now().Add(deniedPause)
+			x.notBefore = time.Now().Add(retryAfter)
+			x.nextPoll = time.Now().Add(deniedPause)
 			x.finish(err.Error())
 		}
 	})
@@ -184,7 +191,8 @@ func (x *instance) finish(failure string) {
 	x.failure = failure
 	if x.finished != nil && (!x.requested || failure != "") {
 		close(x.finished)
-		x.finished, x.requested = nil, false
+		x.finished = nil
+		x.requested = false
 		x.listsChanges = false
 	}
 }
@@ -251,6 +259,7 @@ func (x *instance) read(ctx context.Context, in *state.Instance, p *agentpb.Insp
 	for _, feature := range p.GetForbid() {
 		survey.Features = append(survey.Features, catalog.Feature(feature))
 	}
+
 	facts, err := catalog.Read(ctx, in.Engine, survey)
 	return facts, own, err
 }
@@ -301,7 +310,10 @@ func (x *instance) inspect(ctx context.Context) {
 	reading, cancel := context.WithTimeout(ctx, inspectTime)
 	defer cancel()
 	x.mu.Lock()
-	start, policy, basis, requested := time.Now(), x.policy, x.declared, x.listsChanges
+	start := time.Now()
+	policy := x.policy
+	basis := x.declared
+	requested := x.listsChanges
 	x.requested = false
 	x.listsChanges = false
 	in := x.latest // the job may have waited for its turn
@@ -313,7 +325,8 @@ func (x *instance) inspect(ctx context.Context) {
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		x.mu.Lock()
 		defer x.mu.Unlock()
-		x.notBefore, x.nextPoll = time.Now().Add(retryAfter), time.Now().Add(pollEvery)
+		x.notBefore = time.Now().Add(retryAfter)
+		x.nextPoll = time.Now().Add(pollEvery)
 		if _, declined := errors.AsType[*budget.Declined](err); !declined {
 			err = fmt.Errorf("the agent cannot log in: %w", err)
 		}
@@ -335,7 +348,8 @@ func (x *instance) inspect(ctx context.Context) {
 	x.locked(func() {
 		x.takeResult(result, facts, requested)
 		x.atReading = counters
-		x.Basis, x.notBefore = basis, time.Now().Add(time.Since(start))
+		x.Basis = basis
+		x.notBefore = time.Now().Add(time.Since(start))
 		x.finish("")
 	})
 	x.save()
@@ -345,7 +359,8 @@ func (x *instance) inspect(ctx context.Context) {
 func (x *instance) inputOf(in *state.InstanceStatus, facts *catalog.Facts, own string, p *agentpb.InspectionPolicy) *rules.Input {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	now, d := time.Now().Round(0), in.Declared
+	now := time.Now().Round(0)
+	d := in.Declared
 	input := &rules.Input{
 		Now: now, Grade: d.Alerting.Grade, Role: in.Active.Role, MemoryLimit: in.Resources.MemoryLimitBytes,
 		OwnUser: own, Policy: p, Facts: facts, Workload: x.workload.recent(p, now),
@@ -355,6 +370,7 @@ func (x *instance) inputOf(in *state.InstanceStatus, facts *catalog.Facts, own s
 		network, _ := netip.ParsePrefix(text) // the policy is validated
 		input.ExpectedNetworks = append(input.ExpectedNetworks, network.Masked())
 	}
+
 	x.takeBrief(facts, now)
 	rules.MarkIndexes(input)
 	x.takeHints(facts, p, now)

@@ -66,7 +66,8 @@ func (x *instance) load() {
 		x.restored = true
 		if err == nil && stored.Access != nil {
 			x.logins.restore(stored.Access, x.policy, stored.Watched)
-			stored.Access, stored.Watched = nil, x.Watched
+			stored.Access = nil
+			stored.Watched = x.Watched
 			x.record = stored
 		}
 	})
@@ -80,7 +81,9 @@ func (x *instance) save() {
 	}
 	// The maps of a record are replaced, and its changes only appended.
 	stored := x.record
-	stored.Access, stored.Result, x.nextSave = x.logins.export(), proto.CloneOf(x.Result), time.Now().Add(saveEvery)
+	stored.Access = x.logins.export()
+	stored.Result = proto.CloneOf(x.Result)
+	x.nextSave = time.Now().Add(saveEvery)
 	x.mu.Unlock()
 	removeTexts(stored.Result)
 

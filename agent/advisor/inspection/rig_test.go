@@ -94,8 +94,11 @@ func (n *node) set(s setting) {
 	defer n.mu.Unlock()
 	n.in = instanceOf(n.in.Engine)
 	d := n.in.Declared
-	d.Inspection, d.Alerting.Grade, d.Sessions.ExpectedNetworks = state.InspectionPolicy(text), s.grade, s.networks
-	n.in.Active.Role, n.in.Resources.MemoryLimitBytes = cmp.Or(s.role, state.RolePrimary), cmp.Or(s.limit, 1<<30)
+	d.Inspection = state.InspectionPolicy(text)
+	d.Alerting.Grade = s.grade
+	d.Sessions.ExpectedNetworks = s.networks
+	n.in.Active.Role = cmp.Or(s.role, state.RolePrimary)
+	n.in.Resources.MemoryLimitBytes = cmp.Or(s.limit, 1<<30)
 }
 
 // inspect waits for a new result.

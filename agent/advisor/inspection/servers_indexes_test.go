@@ -236,7 +236,8 @@ func (s *server) testStoredHints(event string) {
 	drops, _ := s.decide()
 	assert.Equal(s.t, []string{"unnamed"}, drops)
 
-	s.run(s.t, "CREATE PROCEDURE shop.built(x text) SET @q = CONCAT('SELECT id FROM shop.loan FORCE INDEX (', x, ') WHERE a = ''s3cr3t-value''')")
+	s.run(s.t,
+		"CREATE PROCEDURE shop.built(x text) SET @q = CONCAT('SELECT id FROM shop.loan FORCE INDEX (', x, ') WHERE a = ''s3cr3t-value''')")
 	drops, undecided := s.decide()
 	assert.Empty(s.t, drops)
 	assert.Contains(s.t, undecided["unnamed"], "procedure shop.built may name it")

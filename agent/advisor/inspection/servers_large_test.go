@@ -16,7 +16,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/database/activeprobe"
 )
 
-const largeTables, largeAccounts = 10_000, 1_000
+const (
+	largeTables   = 10_000
+	largeAccounts = 1_000
+)
 
 // largeLimit is a memory limit whose share lets MariaDB open all tables.
 const largeLimit = 16 << 30
@@ -62,20 +65,24 @@ func (s *server) compareLatency(client *activeprobe.Session) {
 	s.track()
 	s.set(setting{limit: largeLimit})
 	var reply *agentpb.InspectReply
-	done, start := make(chan struct{}), time.Now()
+	done := make(chan struct{})
+	start := time.Now()
 	go func() {
 		defer close(done)
 		reply = s.latest()
 	}()
-	during, took := latencies(s.t, client, done), time.Since(start)
+	during := latencies(s.t, client, done)
+	took := time.Since(start)
 	after := idle()
 	for _, name := range []string{"primary-keys", "duplicate-indexes", "no-password", "sequences", "bloat"} {
 		require.False(s.t, checkOf(s.t, reply, name).Incomplete, "%v", checkOf(s.t, reply, name))
 	}
+
 	require.Regexp(s.t, `checked 1000\d tables`, checkOf(s.t, reply, "primary-keys").Summary)
 	for _, p := range []int{50, 99} {
 		s.t.Logf("p%d is %v before, %v during %v, and %v after: %.2fx", p, percentile(before, p), percentile(during, p),
-			took.Round(time.Second), percentile(after, p), float64(percentile(during, p))/float64(percentile(slices.Concat(before, after), p)))
+			took.Round(time.Second), percentile(after, p),
+			float64(percentile(during, p))/float64(percentile(slices.Concat(before, after), p)))
 	}
 }
 
@@ -127,11 +134,13 @@ func TestLargeServerIsCut(t *testing.T) {
 	s.track()
 	reply := s.latest()
 	for check, message := range map[string]string{
-		"duplicate-indexes": "more than 20000 tables, and the rest was cut", "superuser-logins": "more than 5000 accounts, and the rest was cut",
+		"duplicate-indexes": "more than 20000 tables, and the rest was cut",
+		"superuser-logins":  "more than 5000 accounts, and the rest was cut",
 	} {
 		require.Equal(t, agentpb.CheckUnknown, checkOf(t, reply, check).Result)
 		require.Contains(t, checkOf(t, reply, check).Summary, message)
 	}
+
 	keyless := checkOf(t, reply, "primary-keys")
 	require.Equal(t, agentpb.CheckFailed, keyless.Result, "what was read still counts")
 	require.Len(t, keyless.Items, 100)

@@ -31,7 +31,8 @@ import (
 const (
 	loopback = "127.0.0.1"
 	// password is that of the shipped scripts. secret is in the places that Mooring must not read.
-	password, secret = "own secret", "s3cr3t-value"
+	password = "own secret"
+	secret   = "s3cr3t-value"
 )
 
 // server is a real server on loopback, with a Tracker that logs in as mooring.

@@ -146,7 +146,9 @@ func TestOnPostgreSQLWithRisks(t *testing.T) {
 	setRules("")
 	prepare := strings.LastIndex(postgresFaults, "BEGIN")
 	s.run(t, postgresFaults[:prepare])
-	for _, index := range []string{"UNIQUE INDEX CONCURRENTLY payment_ref ON payment (ref)", "INDEX CONCURRENTLY ratio ON payment ((1 / (ref - 1)))"} {
+	for _, index := range []string{
+		"UNIQUE INDEX CONCURRENTLY payment_ref ON payment (ref)", "INDEX CONCURRENTLY ratio ON payment ((1 / (ref - 1)))",
+	} {
 		_, err := s.admin.Ask("CREATE " + index)
 		require.Error(t, err)
 	}
@@ -190,7 +192,10 @@ func TestOnPostgreSQLWithRisks(t *testing.T) {
 		{"bloat", "shop.public.sparse", "unused", "VACUUM FULL sparse"},
 		{"bloat", "shop.public.queue", "indexes", ""},
 		{"invalid-indexes", "shop.public.payment.ratio", "invalid", ""},
-		{"invalid-indexes", "shop.public.payment.payment_ref", "not be unique", "DELETE FROM payment WHERE id = 2; REINDEX INDEX CONCURRENTLY payment_ref"},
+		{
+			"invalid-indexes", "shop.public.payment.payment_ref", "not be unique",
+			"DELETE FROM payment WHERE id = 2; REINDEX INDEX CONCURRENTLY payment_ref",
+		},
 		{"unindexed-foreign-keys", "shop.public.detail.detail_head_fkey", "20000 rows", ""},
 		{"unindexed-foreign-keys", "shop.public.detail.detail_second_fkey", `\(second\)`, ""},
 		{"unindexed-foreign-keys", "shop.public.detail.detail_filtered_fkey", `\(filtered\)`, ""},

@@ -84,6 +84,7 @@ func startPostgres(t *testing.T, args ...string) (s *server, setRules func(strin
 	if release == "bullseye" { // Debian's own directory is made at boot
 		args = append(args, "stats_temp_directory=pg_stat_tmp")
 	}
+
 	for _, option := range append([]string{
 		"config_file=" + strings.TrimPrefix(debian[0], o.Root) + "/postgresql.conf", "data_directory=" + o.Dir,
 		"hba_file=" + o.Dir + "/pg_hba.conf", "external_pid_file=" + o.Dir + "/pid", "unix_socket_directories=" + o.Dir,
@@ -92,6 +93,7 @@ func startPostgres(t *testing.T, args ...string) (s *server, setRules func(strin
 	}, args...) {
 		o.Args = append(o.Args, "-c", option)
 	}
+
 	process, err := dbserver.StartPostgres(t.Context(), o)
 	s = newServer(t, state.PostgreSQL, process, err)
 	s.loginAsAdmin("postgres", "", "")
@@ -128,7 +130,8 @@ func TestOnPostgreSQL(t *testing.T) {
 	s.track()
 	unprotected := []string{"tls", "checksums"}
 	s.requireDefaults(unprotected, []string{"no-password", "unused-allowlist", "log-archiving"})
-	require.Contains(t, checkOf(t, s.inspect(), "no-password").Remedy, "mooring.client_rules, as in deploy/probes/inspection/postgresql.sql")
+	require.Contains(t, checkOf(t, s.inspect(), "no-password").Remedy,
+		"mooring.client_rules, as in deploy/probes/inspection/postgresql.sql")
 	s.admin = inPostgres
 	s.grant("inspection/postgresql.sql")
 	s.admin = inShop
@@ -138,7 +141,10 @@ func TestOnPostgreSQL(t *testing.T) {
 	setRules("+host all ldap 127.0.0.0/8 ldap ldapserver=127.0.0.1 ldapbasedn=x ldapbinddn=y ldapbindpasswd=" + secret)
 	s.set(expecting("archive_command", "x"))
 	require.Equal(t, agentpb.CheckUnknown, checkOf(t, s.inspect(), "expected-settings").Result)
-	const reload, flush = "; SELECT pg_reload_conf()", "; SELECT pg_stat_force_next_flush(); SELECT 1"
+	const (
+		reload = "; SELECT pg_reload_conf()"
+		flush  = "; SELECT pg_stat_force_next_flush(); SELECT 1"
+	)
 	rule := func(line string) func(*testing.T) { return func(*testing.T) { setRules("+" + line) } }
 	s.violate([]violation{
 		{check: "durability", object: "fsync", sql: "ALTER SYSTEM SET fsync = off; ALTER SYSTEM SET full_page_writes = off" + reload},
@@ -221,8 +227,10 @@ func TestOnPostgreSQL(t *testing.T) {
 			sql: "CREATE VIEW v AS SELECT 1", innocent: []string{"shop.public.pg_stat_statements"},
 		},
 		{
-			check: "log-archiving", object: "archiver", fix: "ALTER SYSTEM SET archive_command = 'cp %p archived'" + reload + "; SELECT pg_switch_wal()",
-			sql: "ALTER SYSTEM SET archive_command = 'false %p'" + reload + "; SELECT pg_sleep(0.2); SELECT pg_switch_wal()",
+			check:  "log-archiving",
+			object: "archiver",
+			fix:    "ALTER SYSTEM SET archive_command = 'cp %p archived'" + reload + "; SELECT pg_switch_wal()",
+			sql:    "ALTER SYSTEM SET archive_command = 'false %p'" + reload + "; SELECT pg_sleep(0.2); SELECT pg_switch_wal()",
 		},
 	})
 	for _, command := range []string{"/bin/true", "cd .", "true %p", "exit 0 # %p", "true || cp %p archived", "cp %p /dev/null"} {
@@ -324,10 +332,13 @@ func (s *server) likeMySQL() []violation {
 	for n := 1; n < 150; n++ {
 		numbers += fmt.Sprintf(", (%d)", n)
 	}
-	manual, role := "ALTER TABLE shop.t STATS_AUTO_RECALC = 0", "dba"
+
+	manual := "ALTER TABLE shop.t STATS_AUTO_RECALC = 0"
+	role := "dba"
 	if s.engine == state.TiDB {
 		manual = "SET GLOBAL tidb_enable_auto_analyze = OFF"
 	}
+
 	return []violation{
 		{check: "expected-settings", object: "max_allowed_packet", setting: expecting("max_allowed_packet", "32M")},
 		{check: "expected-settings", object: "group_concat_max_len", setting: expecting("group_concat_max_len", "4096")},
@@ -336,7 +347,8 @@ func (s *server) likeMySQL() []violation {
 			sql: "CREATE USER 'o`pen'@'10.%'; CREATE USER locked ACCOUNT LOCK; CREATE ROLE reader",
 		},
 		s.superuser("boss@127.7.%",
-			"CREATE ROLE "+role+"; GRANT ALL ON *.* TO "+role+"; CREATE USER boss@'127.7.%' IDENTIFIED BY 'own secret'; GRANT "+role+" TO boss@'127.7.%'",
+			"CREATE ROLE "+role+"; GRANT ALL ON *.* TO "+role+"; CREATE USER boss@'127.7.%' IDENTIFIED BY 'own secret'; GRANT "+role+
+				" TO boss@'127.7.%'",
 			"REVOKE "+role+" FROM boss@'127.7.%'"),
 		s.newNetwork("app", "CREATE USER app@'127.%' IDENTIFIED BY 'own secret'"),
 		{
@@ -345,7 +357,9 @@ func (s *server) likeMySQL() []violation {
 			action: func(t *testing.T) { s.connect(t, "app", "127.8.0.1") },
 		},
 		{
-			check: "unused-allowlist", object: "expected network 10.9.0.0/16", setting: setting{policy: soon.policy, networks: "10.9.0.0/16"},
+			check:   "unused-allowlist",
+			object:  "expected network 10.9.0.0/16",
+			setting: setting{policy: soon.policy, networks: "10.9.0.0/16"},
 			repair: func(t *testing.T) {
 				s.connect(t, "app", "127.8.0.1")
 				s.set(setting{policy: soon.policy, networks: "127.8.0.0/16"})
@@ -363,7 +377,12 @@ func (s *server) likeMySQL() []violation {
 			sql:    "SELECT count(*) FROM shop.t FORCE INDEX (uniq) WHERE c > 0",
 			action: func(*testing.T) { time.Sleep(2 * time.Second) },
 		},
-		{check: "table-size", object: "shop.t", setting: limits(1<<40, 10000, 10), fix: "DELETE FROM shop.t WHERE id > 5000; ANALYZE TABLE shop.t"},
+		{
+			check:   "table-size",
+			object:  "shop.t",
+			setting: limits(1<<40, 10000, 10),
+			fix:     "DELETE FROM shop.t WHERE id > 5000; ANALYZE TABLE shop.t",
+		},
 		{check: "database-size", object: "shop", setting: limits(100<<10, 1<<40, 10), fix: "TRUNCATE shop.t; ANALYZE TABLE shop.t"},
 		{
 			check: "schema-count", object: "server", setting: limits(1<<40, 1<<40, 1),
@@ -401,7 +420,9 @@ func innoDB() []violation {
 	}
 }
 
-var schemaChecks = []string{"primary-keys", "sequences", "crash-safe-tables", "bloat", "duplicate-indexes", "unused-indexes", "stale-statistics", "full-scans"}
+var schemaChecks = []string{
+	"primary-keys", "sequences", "crash-safe-tables", "bloat", "duplicate-indexes", "unused-indexes", "stale-statistics", "full-scans",
+}
 
 func TestOnMariaDB(t *testing.T) {
 	s := startMariaDB(t, "--report-password=123456789")
@@ -409,7 +430,8 @@ func TestOnMariaDB(t *testing.T) {
 	own := setting{policy: &policy{OperatorAccounts: []string{"admin"}}}
 	s.set(own)
 	unprotected := []string{"tls", "point-in-time-recovery"}
-	s.requireDefaults(unprotected, slices.Concat([]string{"no-password", "superuser-logins", "dangerous-privileges", "unused-accounts"}, schemaChecks))
+	s.requireDefaults(unprotected,
+		slices.Concat([]string{"no-password", "superuser-logins", "dangerous-privileges", "unused-accounts"}, schemaChecks))
 	require.Contains(t, checkOf(t, s.inspect(), "primary-keys").Remedy, "REFERENCES on *.*, as in deploy/probes/inspection/mariadb.sql")
 	s.grant("inspection/mariadb.sql")
 	s.requireDefaults(unprotected, nil)
@@ -486,8 +508,12 @@ func TestOnRedis(t *testing.T) {
 		s.superuser("boss", `ACL SETUSER boss on ">own secret" +@all ~*`, "ACL SETUSER boss -@admin"),
 		s.newNetwork("app", `ACL SETUSER app on ">own secret" +@read +ping +role +info`),
 		{
-			check: "unused-accounts", object: "old", setting: soon, sql: "ACL SETUSER old on >x\nACL DELUSER boss", innocent: []string{"app"},
-			action: func(t *testing.T) { s.connect(t, "app", "127.8.0.1") },
+			check:    "unused-accounts",
+			object:   "old",
+			setting:  soon,
+			sql:      "ACL SETUSER old on >x\nACL DELUSER boss",
+			innocent: []string{"app"},
+			action:   func(t *testing.T) { s.connect(t, "app", "127.8.0.1") },
 		},
 	}))
 	s.requireNoSecrets()
@@ -551,7 +577,8 @@ func TestOnMongoDB(t *testing.T) {
 		{
 			check: "duplicate-indexes", object: "shop.t.a", innocent: []string{"shop.t.ab", "shop.t.part", "shop.t.ttl"},
 			fix: `{"dropIndexes": "t", "index": "a"` + inShop,
-			sql: documents + `{"createIndexes": "t", "indexes": [{"key": {"a": 1}, "name": "a"}, {"key": {"a": 1, "b": 1}, "name": "ab"}, ` +
+			sql: documents +
+				`{"createIndexes": "t", "indexes": [{"key": {"a": 1}, "name": "a"}, {"key": {"a": 1, "b": 1}, "name": "ab"}, ` +
 				`{"key": {"b": 1}, "name": "ttl", "expireAfterSeconds": 60}, {"key": {"b": 1, "a": 1}, "name": "ba"}, ` +
 				`{"key": {"a": 1}, "name": "part", "partialFilterExpression": {"b": "s3cr3t-value"}}]` + inShop,
 		},
@@ -559,7 +586,12 @@ func TestOnMongoDB(t *testing.T) {
 			check: "unused-indexes", object: "shop.t.ab", setting: soon, innocent: []string{"shop.t.ttl", "shop.t._id_"},
 			fix: `{"dropIndexes": "t", "index": ["ab", "ba", "part"]` + inShop,
 		},
-		{check: "table-size", object: "shop.t", setting: limits(1<<40, 1000, 10), fix: `{"delete": "t", "deletes": [{"q": {"a": 1}, "limit": 0}]` + inShop},
+		{
+			check:   "table-size",
+			object:  "shop.t",
+			setting: limits(1<<40, 1000, 10),
+			fix:     `{"delete": "t", "deletes": [{"q": {"a": 1}, "limit": 0}]` + inShop,
+		},
 		{
 			check: "views", object: "shop.v", setting: forbidAll,
 			sql: `{"create": "v", "viewOn": "t", "pipeline": []` + inShop, fix: `{"drop": "v"` + inShop,

@@ -19,11 +19,13 @@ import (
 
 const (
 	// These limit the servers of a node that are read concurrently.
-	maxInspections, maxPolls = 2, 4
+	maxInspections = 2
+	maxPolls       = 4
 	// forgetAfter is how long a server may be down before its record leaves the memory.
 	forgetAfter = 10 * time.Minute
 	// maxWait is how long a request waits for a result, and replyMargin what it leaves of its deadline.
-	maxWait, replyMargin = 8 * time.Second, time.Second
+	maxWait     = 8 * time.Second
+	replyMargin = time.Second
 )
 
 // Dial logs in with the probe's account, and also returns its name. The connection ends with ctx.
@@ -94,6 +96,7 @@ func (t *Tracker) Update(ctx context.Context, snap *state.Snapshot) {
 			t.start(ctx, t.polls, x, func() { x.poll(ctx, in) })
 		}
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id, x := range t.instances {
@@ -144,7 +147,8 @@ func (t *Tracker) Report(next *state.Snapshot) {
 		in := &next.Instances[i]
 		if x := t.instance(in.ID); x != nil {
 			x.mu.Lock()
-			in.Changes, x.unreported = append(in.Changes, x.unreported...), nil
+			in.Changes = append(in.Changes, x.unreported...)
+			x.unreported = nil
 			x.mu.Unlock()
 		}
 	}
@@ -158,10 +162,12 @@ func (t *Tracker) Request(ctx context.Context, in *state.Instance, r *agentpb.In
 	case !enabled(in):
 		return &agentpb.InspectReply{Unavailable: "the agent has not received spec.probe.inspect yet"}
 	}
+
 	wait := maxWait
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)-replyMargin)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	x := t.track(in.ID, time.Now())

@@ -75,14 +75,18 @@ func texts(reply *agentpb.InspectReply) (all []string) {
 }
 
 func TestChangesSurviveARestartOfTheAgent(t *testing.T) {
-	dir, server := t.TempDir(), &fakeRedis{appendonly: "yes", users: []string{"default"}}
+	dir := t.TempDir()
+	server := &fakeRedis{appendonly: "yes", users: []string{"default"}}
 	n := startNode(t, state.Redis, dir, server.dial)
 	require.Empty(t, n.inspect().Changes)
 	n.Login(testID, state.Session{User: "app", Client: "10.1.0.1:1"}, time.Now())
 	n.inspect()
 	n.stop()
 
-	server.change(func() { server.appendonly, server.users = "no", []string{"default", "app"} })
+	server.change(func() {
+		server.appendonly = "no"
+		server.users = []string{"default", "app"}
+	})
 	n = startNode(t, state.Redis, dir, server.dial)
 	n.Login(testID, state.Session{User: "app", Client: "10.2.0.1:1"}, time.Now())
 	reply := n.inspect()
@@ -108,8 +112,10 @@ func TestChangesSurviveARestartOfTheAgent(t *testing.T) {
 }
 
 func TestNothingIsReadWithoutTheOptIn(t *testing.T) {
-	dir, server := t.TempDir(), &fakeRedis{}
-	tracker, in := New(Config{StateDir: dir, Dial: server.dial}), instanceOf(state.Redis)
+	dir := t.TempDir()
+	server := &fakeRedis{}
+	tracker := New(Config{StateDir: dir, Dial: server.dial})
+	in := instanceOf(state.Redis)
 	in.Declared.Probe.Inspect = false
 	snap := &state.Snapshot{Time: time.Now(), Instances: []state.InstanceStatus{in}}
 	tracker.Update(t.Context(), snap)
@@ -134,13 +140,15 @@ func TestAFailedLoginHidesTheOldResult(t *testing.T) {
 	require.Contains(t, reply.Unavailable, "cannot log in: connection refused")
 
 	n.stop()
-	x, in := n.instance(testID), instanceOf(state.Redis)
+	x := n.instance(testID)
+	in := instanceOf(state.Redis)
 	require.Equal(t, noJob, x.observe(&in, time.Now().Add(pollEvery/2)))
 	require.Equal(t, inspectJob, x.observe(&in, time.Now().Add(2*pollEvery)), "it must not wait for the next day")
 }
 
 func TestACorruptRecordStartsAgain(t *testing.T) {
-	dir, server := t.TempDir(), &fakeRedis{users: []string{"default"}}
+	dir := t.TempDir()
+	server := &fakeRedis{users: []string{"default"}}
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, Dir), 0o700))
 	require.NoError(t, os.WriteFile(newInstance(&Config{StateDir: dir}, testID, time.Now()).path(), []byte(`{"access": 1`), 0o600))
 	require.NotEmpty(t, startNode(t, state.Redis, dir, server.dial).inspect().Checks)
@@ -166,7 +174,8 @@ func TestThePeriodOfLoginsRestartsAfterAGap(t *testing.T) {
 			}
 		}, later},
 	} {
-		l, in := newLoginLog(start), instanceOf(state.Redis)
+		l := newLoginLog(start)
+		in := instanceOf(state.Redis)
 		for now := start; now.Before(later.Add(time.Hour)); now = now.Add(time.Minute) {
 			if now.Equal(later) {
 				c.event(l, &in)
@@ -175,6 +184,7 @@ func TestThePeriodOfLoginsRestartsAfterAGap(t *testing.T) {
 		}
 		require.Equal(t, c.since, l.access(later.Add(time.Hour)).Since, name)
 	}
+
 	l := newLoginLog(later)
 	l.restore(&rules.Access{Since: start}, defaults, later.Add(-time.Minute))
 	require.Equal(t, start, l.completeSince)
@@ -184,7 +194,8 @@ func TestThePeriodOfLoginsRestartsAfterAGap(t *testing.T) {
 }
 
 func TestLoginsAreCountedForANameThatIsNotUTF8(t *testing.T) {
-	l, now := newLoginLog(time.Time{}), time.Unix(2e9, 0)
+	l := newLoginLog(time.Time{})
+	now := time.Unix(2e9, 0)
 	for range 3 {
 		l.recordLogin(state.Session{User: "\xd2\xf8\xd0\xd0"}, defaults, now)
 	}
@@ -209,8 +220,13 @@ func TestAnIndexIsIdleSinceItsCountChanged(t *testing.T) {
 }
 
 func TestATransactionSumsItsWrites(t *testing.T) {
-	const update, query = "00000000000000aa", "00000000000000bb"
-	now, w, in := time.Unix(2e9, 0), &workload{}, instanceOf(state.PostgreSQL)
+	const (
+		update = "00000000000000aa"
+		query  = "00000000000000bb"
+	)
+	now := time.Unix(2e9, 0)
+	w := &workload{}
+	in := instanceOf(state.PostgreSQL)
 	in.Statements.Digests = []state.Digest{
 		{ID: update, Operation: "update", Rows: 60000, Duration: state.Distribution{Count: 30000}},
 		{ID: query, Operation: "select", Rows: 1e9, Duration: state.Distribution{Count: 2}},

@@ -60,16 +60,21 @@ func (w *workload) sample(in *state.InstanceStatus, p *agentpb.InspectionPolicy,
 
 	w.textless = in.Sessions != nil && in.Sessions.NoText
 	if w.statements == nil {
-		w.statements, w.transactions = map[string]*statement{}, map[string]rules.Transaction{}
+		w.statements = map[string]*statement{}
+		w.transactions = map[string]rules.Transaction{}
 	}
 
 	lookback := p.GetLookback().AsDuration()
 	decay := math.Exp(-float64(now.Sub(w.sampled)) / float64(lookback))
-	w.calls, w.hidden, w.sampled = w.calls*decay, w.hidden*decay, now
-	next, changed := map[string]counters{}, map[string]rules.Transaction{}
+	w.calls = w.calls * decay
+	w.hidden = w.hidden * decay
+	w.sampled = now
+	next := map[string]counters{}
+	changed := map[string]rules.Transaction{}
 	for i := range in.Statements.Digests {
 		d := &in.Statements.Digests[i]
-		was, is := w.counters[d.ID], counters{d.Since, d.Calls(), d.Rows, d.Duration.Sum}
+		was := w.counters[d.ID]
+		is := counters{d.Since, d.Calls(), d.Rows, d.Duration.Sum}
 
 		next[d.ID] = is
 		if !was.since.Equal(is.since) || is.calls < was.calls {
@@ -95,7 +100,11 @@ func (w *workload) sample(in *state.InstanceStatus, p *agentpb.InspectionPolicy,
 			continue
 		}
 		s := cmp.Or(w.statements[d.ID], &statement{})
-		s.Digest, s.Text, s.Calls, s.Mean, s.last = d.ID, d.Text, s.Calls+calls, (is.busy-was.busy)/time.Duration(calls), now
+		s.Digest = d.ID
+		s.Text = d.Text
+		s.Calls = s.Calls + calls
+		s.Mean = (is.busy - was.busy) / time.Duration(calls)
+		s.last = now
 
 		w.statements[d.ID] = s
 		if slices.Contains(writes, d.Operation) && is.rows > was.rows {
@@ -106,7 +115,8 @@ func (w *workload) sample(in *state.InstanceStatus, p *agentpb.InspectionPolicy,
 	for _, t := range state.TemplatesBetween(w.templates, in.Statements.Templates) {
 		w.addTransaction(transactionOf(t, in.Statements.Digests, changed, now), p)
 	}
-	w.counters, w.templates = next, in.Statements.Templates
+	w.counters = next
+	w.templates = in.Statements.Templates
 	w.forget(now, lookback)
 }
 
@@ -115,7 +125,8 @@ func transactionOf(t state.Template, all []state.Digest, changed map[string]rule
 	if t.Calls == 0 {
 		return rules.Transaction{}
 	}
-	sum, most := rules.Transaction{Statements: int64(t.Statements / t.Calls), At: now}, int64(0)
+	sum := rules.Transaction{Statements: int64(t.Statements / t.Calls), At: now}
+	most := int64(0)
 	for _, step := range t.Steps {
 		i := slices.IndexFunc(all, func(d state.Digest) bool { return d.ID == step.Digest && slices.Contains(writes, d.Operation) })
 		if i < 0 || all[i].Calls() == 0 {
@@ -126,7 +137,9 @@ func transactionOf(t state.Template, all []state.Digest, changed map[string]rule
 
 		sum.Rows += rows
 		if rows > most {
-			most, sum.Digest, sum.Text = rows, step.Digest, all[i].Text
+			most = rows
+			sum.Digest = step.Digest
+			sum.Text = all[i].Text
 		}
 	}
 	return sum
@@ -155,10 +168,12 @@ func (w *workload) recent(p *agentpb.InspectionPolicy, now time.Time) *rules.Wor
 	if start := now.Add(-p.GetLookback().AsDuration()); start.After(out.Since) {
 		out.Since = start
 	}
+
 	out.Partial = !w.unlisted.Before(out.Since)
 	for _, s := range w.statements {
 		out.Statements = append(out.Statements, s.Statement)
 	}
+
 	switch {
 	case !w.timed:
 		out.Unread = &catalog.Gap{

@@ -111,6 +111,7 @@ func failureOf(err error) *Failure {
 	if f, ok := errors.AsType[*Failure](err); ok {
 		return f
 	}
+
 	switch f := serverFailure(err); {
 	case errors.Is(err, reply.ErrMalformed):
 		return errMalformed
@@ -139,8 +140,12 @@ func loginFailure(database string, err error) *Failure {
 	case budget.IsDeclined(err):
 		return failureOf(err)
 	case f.Reason == activeprobe.ReasonBusy:
-		return &Failure{Reason: "no connection is free for plans (" + f.Detail + "): check the account's connection limit", Kind: Unreachable}
-	case database != "" && (f.Reason == activeprobe.ReasonDenied || f.Reason == activeprobe.ReasonSchema || f.Reason == activeprobe.ReasonAuth):
+		return &Failure{
+			Reason: "no connection is free for plans (" + f.Detail + "): check the account's connection limit",
+			Kind:   Unreachable,
+		}
+	case database != "" &&
+		(f.Reason == activeprobe.ReasonDenied || f.Reason == activeprobe.ReasonSchema || f.Reason == activeprobe.ReasonAuth):
 		return &Failure{Reason: fmt.Sprintf("the probe's account cannot log in to database %q (%s): "+
 			"grant CONNECT, and allow it in pg_hba.conf", database, f.Detail), NoLogin: true}
 	}

@@ -282,7 +282,8 @@ WHERE table_schema = '%s' AND table_name = '%s' AND column_name = '%s'`
 
 	j.exec("BEGIN")
 	defer j.exec("ROLLBACK")
-	_, err := j.client.exec(fmt.Sprintf("UPDATE %s.%s SET %s WHERE id = 59", x.Table.Schema, x.Table.Table, strings.Join(assignments, ", ")))
+	_, err := j.client.exec(fmt.Sprintf("UPDATE %s.%s SET %s WHERE id = 59", x.Table.Schema, x.Table.Table,
+		strings.Join(assignments, ", ")))
 	return err
 }
 

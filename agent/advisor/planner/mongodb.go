@@ -27,7 +27,8 @@ const (
 {"$reduce": {"input": "$f", "initialValue": "", "in": {"$concat": ["$$value", "\t", "$$this.k"]}}}]}}}},
 {"$project": {"lines": {"$reduce": {"input": "$lines", "initialValue": "",
 "in": {"$concat": ["$$value", {"$ifNull": ["$$this", ""]}, "\n"]}}}}}]}`
-	mongoLooks, mongoPause = 10, 50 * time.Millisecond
+	mongoLooks = 10
+	mongoPause = 50 * time.Millisecond
 )
 
 var (
@@ -43,6 +44,7 @@ func (m mongodb) plan(s Statement) (*draft, error) {
 	if err := m.connect("", func() error { return nil }); err != nil {
 		return nil, err
 	}
+
 	for range mongoLooks {
 		operations, err := reply.QueryRow[string](m, mongoOperations, "cursor/firstBatch/0/lines")
 		if err != nil && failureOf(err) == errDenied {
@@ -51,6 +53,7 @@ func (m mongodb) plan(s Statement) (*draft, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		var found *draft
 		for line := range strings.Lines(operations) {
 			d := mongoDraft(s, strings.Split(strings.TrimSuffix(line, "\n"), "\t"))
@@ -60,6 +63,7 @@ func (m mongodb) plan(s Statement) (*draft, error) {
 				found = d
 			}
 		}
+
 		if found != nil {
 			return found, nil
 		}
@@ -74,22 +78,28 @@ func mongoDraft(s Statement, fields []string) *draft {
 	if len(fields) < fixedFields {
 		return nil
 	}
+
 	database, collection, _ := strings.Cut(fields[0], ".")
-	command, summary := fields[2], fields[3]
+	command := fields[2]
+	summary := fields[3]
 	if write, ok := mongoWrites[fields[1]]; ok {
 		command = write
 	}
+
 	unknown := func(name string) bool { return !strings.Contains(s.Normalized, name+":") }
 	names := fields[fixedFields:]
 	if !strings.HasPrefix(s.Normalized+" ", fmt.Sprint(command, " ", collection, " ")) || slices.ContainsFunc(names, unknown) ||
 		len(names) == 0 && mongoFilter.MatchString(s.Normalized) {
 		return nil
 	}
+
 	d := &draft{basis: agentpb.BasisExecuted, database: database}
 	root, _ := d.newNode(command)
 	for _, stage := range mongoStage.FindAllStringSubmatch(summary, -1) {
 		n, _ := d.newNode(stage[1])
-		n.Table, n.Access, n.CostShare = collection, agentpb.AccessIndex, 1
+		n.Table = collection
+		n.Access = agentpb.AccessIndex
+		n.CostShare = 1
 		if stage[1] == "COLLSCAN" {
 			n.Access = agentpb.AccessFull
 		}
@@ -98,6 +108,7 @@ func mongoDraft(s Statement, fields []string) *draft {
 		}
 		root.Children = append(root.Children, n)
 	}
+
 	d.finish(root, nil, "")
 	return d
 }

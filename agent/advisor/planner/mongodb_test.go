@@ -26,7 +26,10 @@ func TestMongoDB(t *testing.T) {
 	}
 	const slow = `"$where": "sleep(1000) || 'hush'"`
 	for _, c := range []struct{ name, digest, command, want string }{
-		{"scan", "find carts filter: {item: ? $where: ?}", `{"find": "carts", "filter": {"item": 1, ` + slow + `}}`, "find {COLLSCAN on carts*}"},
+		{
+			"scan", "find carts filter: {item: ? $where: ?}", `{"find": "carts", "filter": {"item": 1, ` + slow + `}}`,
+			"find {COLLSCAN on carts*}",
+		},
 		{
 			"index", "find carts filter: {owner: ? $where: ?}", `{"find": "carts", "filter": {"owner": 1, ` + slow + `}}`,
 			"find {IXSCAN on carts using {owner: 1}*}",

@@ -19,8 +19,9 @@ func mysqlTable(name, columns, values, options string) string {
 // mysqlHardCases are the benchmark of docs/development/benchmarks.md.
 var mysqlHardCases = []hardCase{
 	{
-		name:  "feed",
-		setup: mysqlTable("feed", "reader int, hidden tinyint(1), made bigint, KEY (reader), KEY (hidden)", "n % 5, n % 500 = 0, n * 7 % 40009", ""),
+		name: "feed",
+		setup: mysqlTable("feed", "reader int, hidden tinyint(1), made bigint, KEY (reader), KEY (hidden)",
+			"n % 5, n % 500 = 0, n * 7 % 40009", ""),
 		query: "SELECT pad FROM feed WHERE reader = {1} AND hidden = {0} ORDER BY made DESC LIMIT 20",
 	},
 	{name: "count", query: "SELECT count(*) FROM feed WHERE reader = {1} AND hidden = {0}"},
@@ -42,7 +43,8 @@ var mysqlHardCases = []hardCase{
 	{
 		name: "meta join",
 		setup: mysqlTable("post", "kind varchar(20), made int, KEY (kind, made)", "IF(n % 8 = 0, 'post', 'page'), n", "") +
-			mysqlTable("postmeta", "post int, label varchar(255), content longtext, KEY (post), KEY (label(191))", "n, 'sku', concat('S', n)", ""),
+			mysqlTable("postmeta", "post int, label varchar(255), content longtext, KEY (post), KEY (label(191))",
+				"n, 'sku', concat('S', n)", ""),
 		query: "SELECT p.id FROM post p JOIN postmeta m ON m.post = p.id WHERE m.label = {'sku'} AND m.content = {'S8'} " +
 			"AND p.kind = {'post'} ORDER BY p.made DESC LIMIT 10",
 	},
@@ -134,7 +136,8 @@ var mysqlFurtherCases = []hardCase{
 	{name: "common value and range", query: "SELECT pad FROM job WHERE currency = {'EUR'} AND amount BETWEEN {5} AND {50}"},
 	{
 		name: "special table",
-		setup: mysqlTable("special", "post int, body text, a int, FOREIGN KEY (post) REFERENCES post (id) ON DELETE CASCADE", "n, 'word', n", "") +
+		setup: mysqlTable("special", "post int, body text, a int, FOREIGN KEY (post) REFERENCES post (id) ON DELETE CASCADE",
+			"n, 'word', n", "") +
 			"ALTER TABLE special ADD b int AS (a + 1) VIRTUAL; ALTER TABLE special ADD FULLTEXT (body)",
 		query: "SELECT pad FROM special WHERE a = {5}",
 	},

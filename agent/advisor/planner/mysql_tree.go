@@ -117,7 +117,8 @@ func (t *tree) mysqlValue(key string, value any, runs float64) (nodes []*node) {
 		return nodes
 	}
 	n, d := t.newNode(mysqlOperators[key])
-	n.Children, d.sortKeys = nodes, []string{o.text("sort_key"), o.text("attached_condition")}
+	n.Children = nodes
+	d.sortKeys = []string{o.text("sort_key"), o.text("attached_condition")}
 	return []*node{n}
 }
 
@@ -135,14 +136,19 @@ func (t *tree) fanOut(top *node) float64 {
 func (t *tree) mysqlTable(o object, runs float64) *node {
 	access := o.text("access_type")
 	n, d := t.newNode(cmp.Or(mysqlAccess[access], "Table access"))
-	n.Table, n.Index, n.Access = o.text("table_name"), o.text("key"), agentpb.AccessIndex
+	n.Table = o.text("table_name")
+	n.Index = o.text("key")
+	n.Access = agentpb.AccessIndex
 	if access == "ALL" || access == "index" || strings.HasPrefix(access, "hash") {
 		n.Access = agentpb.AccessFull
 	}
 	if rows, ok := o.number("rows_examined_per_scan", "rows"); ok {
 		percent, _ := o.number("filtered")
-		n.Rows, d.examined, d.passed = &rows, rows, rows*cmp.Or(percent, 100)/100
+		n.Rows = &rows
+		d.examined = rows
+		d.passed = rows * cmp.Or(percent, 100) / 100
 	}
+
 	if costs, ok := o["cost_info"].(map[string]any); ok {
 		read, _ := object(costs).number("read_cost")
 		evaluate, _ := object(costs).number("eval_cost")
@@ -154,17 +160,21 @@ func (t *tree) mysqlTable(o object, runs float64) *node {
 	if o.text("using_join_buffer") == "hash join" || strings.HasPrefix(access, "hash") {
 		runs = 1
 	}
-	n.CostShare, d.runs = max(1, d.examined)*runs, runs
+
+	n.CostShare = max(1, d.examined) * runs
+	d.runs = runs
 	parts, _ := o["used_key_parts"].([]any)
 	for _, part := range parts {
 		name, _ := part.(string)
 		d.sortKeys = append(d.sortKeys, quoteMySQL(name))
 	}
+
 	for _, key := range []string{"index_condition", "attached_condition"} {
 		if condition := o.text(key); condition != "" {
 			d.conditions = append(d.conditions, condition)
 		}
 	}
+
 	n.Children = t.mysqlChildren(o, runs)
 	return n
 }

@@ -37,7 +37,8 @@ const (
 
 // bind returns the query with a value for each parameter. It sets the basis of the draft.
 func (m *mysql) bind(d *draft, query sqlshape.Tokens, mode literalMode) (_ sqlshape.Tokens, err error) {
-	query, d.basis = query.Clone(), agentpb.BasisSampled
+	query = query.Clone()
+	d.basis = agentpb.BasisSampled
 	for i, x := range query.List {
 		if x.Kind == sqltext.Hint { // it must not lift the session's timeouts
 			query.List[i].Text = timeoutHint.ReplaceAllString(x.Text, "")
@@ -48,7 +49,8 @@ func (m *mysql) bind(d *draft, query sqlshape.Tokens, mode literalMode) (_ sqlsh
 		return query, nil
 	}
 	d.basis = agentpb.BasisGeneric
-	structure, tables := query.Structure(), map[catalog.Name]*catalog.Table{}
+	structure := query.Structure()
+	tables := map[catalog.Name]*catalog.Table{}
 	for _, t := range structure.Tables[:min(len(structure.Tables), maxTables)] {
 		tables[d.nameOf(t)], err = m.table(d.nameOf(t))
 		if err != nil {
@@ -79,7 +81,8 @@ func (m *mysql) bind(d *draft, query sqlshape.Tokens, mode literalMode) (_ sqlsh
 		})
 		row := slices.IndexFunc(rows, func(s standIns) bool { return s.table == table && s.last == last })
 		if row < 0 {
-			row, rows = len(rows), append(rows, standIns{table: table, last: last})
+			row = len(rows)
+			rows = append(rows, standIns{table: table, last: last})
 		}
 		if !slices.Contains(rows[row].columns, column.Name) {
 			rows[row].columns = append(rows[row].columns, column.Name)
@@ -93,7 +96,8 @@ func (m *mysql) bind(d *draft, query sqlshape.Tokens, mode literalMode) (_ sqlsh
 	}
 	for i, token := range query.List {
 		if isParameter(token) {
-			query.List[i].Text, query.List[i].Spaced = constantAt(query, i), true
+			query.List[i].Text = constantAt(query, i)
+			query.List[i].Spaced = true
 		}
 	}
 	for i, row := range rows {
@@ -142,17 +146,22 @@ func (s standIns) query(row int) string {
 	var assignments, columns, nulls, order []string
 	for i, name := range s.columns {
 		assignments = append(assignments, fmt.Sprintf("LENGTH(%s := %s) > 0", variable(row, i), quoteMySQL(name)))
-		columns, nulls = append(columns, quoteMySQL(name)), append(nulls, "("+quoteMySQL(name)+" IS NULL)")
+		columns = append(columns, quoteMySQL(name))
+		nulls = append(nulls, "("+quoteMySQL(name)+" IS NULL)")
 	}
+
 	for _, key := range s.table.PrimaryKey() {
 		if s.last && key.Column != "" && !key.Descending {
 			order = append(order, quoteMySQL(key.Column)+" DESC")
 		}
 	}
-	from, orderBy := quoteMySQL(s.table.Schema, s.table.Table), ""
+
+	from := quoteMySQL(s.table.Schema, s.table.Table)
+	orderBy := ""
 	if len(order) > 0 && len(order) == len(s.table.PrimaryKey()) {
 		orderBy = " ORDER BY " + strings.Join(order, ", ")
 	}
+
 	return fmt.Sprintf(mysqlStandIns,
 		strings.Join(assignments, ", "), strings.Join(columns, ", "), from, orderBy, strings.Join(nulls, " + "))
 }

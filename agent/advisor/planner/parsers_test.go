@@ -38,6 +38,7 @@ func asJSON(words string) string {
 			closers = closers[:last]
 		}
 	}
+
 	for i := range closers {
 		b.WriteString(closers[len(closers)-1-i])
 	}
@@ -82,7 +83,8 @@ func TestAnyPlanOfMySQLEndsWithLinearMemory(t *testing.T) {
 func TestAnyTextOfAPlanEndsWithLinearMemory(t *testing.T) {
 	grammar := parsertest.Grammar{
 		Starts: []string{"Sort_1||", "shop.carts\tquery\tfind\t", `{"a_condition": "`},
-		Tokens: append(strings.Fields(`Selection_2 TableFullScan_3 └─ │ | | table:t, index:i(a) eq(d.t.a, 1), ( ) IXSCAN { } ": " _condition`),
+		Tokens: append(strings.Fields(
+			`Selection_2 TableFullScan_3 └─ │ | | table:t, index:i(a) eq(d.t.a, 1), ( ) IXSCAN { } ": " _condition`),
 			"\n", "\n", "\t", "\n└─HashJoin_4|1|"),
 		BytesPerByte: 2000,
 	}
@@ -92,10 +94,12 @@ func TestAnyTextOfAPlanEndsWithLinearMemory(t *testing.T) {
 			fields := strings.SplitN(line+"||", "|", 3)
 			rows = append(rows, tidbRow{id: fields[0], rows: fields[1], info: fields[2]})
 		}
+
 		plan := &tree{}
 		if root := plan.fromTiDB(rows); root != nil {
 			requireEncodable(t, plan, root)
 		}
+
 		tidbComparisons(text)
 		withoutConditions(text)
 		mongoDraft(Statement{Normalized: "find carts"}, strings.Split(text, "\t"))

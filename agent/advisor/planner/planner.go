@@ -152,7 +152,8 @@ func (p *Planner) Plan(s Statement, advise bool) (*Result, error) {
 	}
 	r.SessionTables = sessionTables(d.statement, r.Tables)
 	if foldedName.MatchString(s.Normalized) && slices.ContainsFunc(r.Tables, isNumbered) {
-		r.addGap("the digest stands for several numbered tables, and the plan is for those of one call: the others can need the same indexes")
+		r.addGap(
+			"the digest stands for several numbered tables, and the plan is for those of one call: the others can need the same indexes")
 	}
 	if advise {
 		p.advise(r, d)
@@ -186,10 +187,12 @@ func (s *Statement) parse(d sqltext.Dialect, fromServer func(pattern string) ([]
 	if err == nil && (s.Sample != "" || s.isComplete(parsed)) {
 		return parsed, nil
 	}
+
 	rows, err := fromServer(searchPattern(*s))
 	if err != nil {
 		return nil, err
 	}
+
 	for _, row := range matching(s, d, rows) {
 		if parsed, err := sqlshape.Parse(d, row.Text); err == nil {
 			s.Sample = row.Text
@@ -212,7 +215,8 @@ func (s *Statement) isComplete(parsed *sqlshape.Statement) bool {
 // matching returns the rows that have this statement, or none if its shortened text fits several.
 func matching[Row interface{ text() string }](s *Statement, d sqltext.Dialect, rows []Row) (found []Row) {
 	const unlimited = 1 << 20
-	ours, matched := sqltext.Skeleton(s.Normalized), ""
+	ours := sqltext.Skeleton(s.Normalized)
+	matched := ""
 	for _, row := range rows {
 		normalized := sqltext.AppendNormalized(nil, d|sqltext.Complete, []byte(row.text()), unlimited)
 		folded, _ := sqltext.FoldTables(normalized)
@@ -224,7 +228,8 @@ func matching[Row interface{ text() string }](s *Statement, d sqltext.Dialect, r
 			if matched != "" && theirs != matched {
 				return nil
 			}
-			found, matched = append(found, row), theirs
+			found = append(found, row)
+			matched = theirs
 			break
 		}
 	}
@@ -253,13 +258,15 @@ func tableNames(s *sqlshape.Statement) (names []string) {
 
 // likeliestSchema returns the first schema that has most of the found tables, and a note if others have as many.
 func likeliestSchema(found []catalog.Name) (schema string, notes []string) {
-	counts, ties := map[string]int{}, 0
+	counts := map[string]int{}
+	ties := 0
 	for _, name := range found {
 		counts[name.Schema]++
 		if counts[name.Schema] > counts[schema] {
 			schema = name.Schema
 		}
 	}
+
 	for _, n := range counts {
 		if n == counts[schema] {
 			ties++

@@ -41,6 +41,7 @@ func outline(n *node) string {
 	if n.Costly() {
 		text += "*"
 	}
+
 	var children []string
 	for _, child := range n.Children {
 		children = append(children, outline(child))
@@ -62,6 +63,7 @@ func (s *server) check(t *testing.T, cases []planCase) {
 				require.NotContains(t, err.Error(), "hush")
 				return
 			}
+
 			require.NoError(t, err)
 			assert.Regexp(t, c.plan, outline(r.Plan.Root))
 			assert.Contains(t, r.Plan.Basis, c.basis)
@@ -72,18 +74,21 @@ func (s *server) check(t *testing.T, cases []planCase) {
 				ddl = append(ddl, r.Query.Dialect.Create(a.Index)...)
 				assert.Equal(t, c.confirmed, a.Confirmed, "costs %v and %v", a.CostBefore, a.CostAfter)
 			}
+
 			if c.confirmed {
 				assert.NotRegexp(t, "to confirm", r.Notes)
 			}
 			if c.advice == "" {
 				assert.Empty(t, ddl)
 			}
+
 			assert.Regexp(t, c.advice, strings.Join(ddl, " "))
 			all := prototext.Format(r.Plan) + fmt.Sprint(r.Notes, ddl)
 			all += fmt.Sprint(r.Query.Structure)
 			for _, read := range r.Query.Reads {
 				all += fmt.Sprint(read.Predicates)
 			}
+
 			for _, table := range r.Tables {
 				all += fmt.Sprint(*table)
 			}
@@ -98,7 +103,8 @@ func everyEngine(scan, lookup string, hypothetical bool) []planCase {
 		return `^(SET SESSION [^;]*;)?[^;]*\W` + table + `\W [^(]*\(\W` + strings.Join(keys, `\W, \W`) + `\W\)[^;]*;` +
 			`( PREPARE ddl FROM @ddl; EXECUTE ddl; SET SESSION [^;]*;)?$`
 	}
-	byCustomer, scans := index("orders", "customer_id"), scan+" on orders"
+	byCustomer := index("orders", "customer_id")
+	scans := scan + " on orders"
 	cases := []planCase{
 		{name: "scan", sql: "SELECT * FROM orders WHERE customer_id = 7 AND note <> 'hush;'", plan: scans + `[^{;]*\*`, advice: byCustomer},
 		{name: "existing index", sql: "SELECT * FROM orders o WHERE o.item_id = 7", plan: lookup + " on orders using orders_item"},
@@ -142,9 +148,11 @@ func everyEngine(scan, lookup string, hypothetical bool) []planCase {
 }
 
 const (
-	generic, sampled, executed = agentpb.BasisGeneric, agentpb.BasisSampled, agentpb.BasisExecuted
-	byCustomer                 = "SELECT * FROM orders WHERE customer_id = 7"
-	noGap                      = `^\[\]$`
+	generic    = agentpb.BasisGeneric
+	sampled    = agentpb.BasisSampled
+	executed   = agentpb.BasisExecuted
+	byCustomer = "SELECT * FROM orders WHERE customer_id = 7"
+	noGap      = `^\[\]$`
 )
 
 // requireUnchanged checks a real server after it has planned writes.
@@ -187,8 +195,10 @@ func TestPostgreSQL(t *testing.T) {
 			plan: "Seq Scan on orders", advice: `^[^;]*\("customer_id"\);$`,
 		},
 		{
-			name: "names on another search path", sql: `SELECT * FROM "账户 ""x""" WHERE "客户<b>" = 73519`,
-			plan: `Seq Scan on 账户 "x" \[客户<b>\]`, advice: `^CREATE INDEX CONCURRENTLY IF NOT EXISTS "账户_x_客户_b_\w+_idx" ON "银行"."账户 ""x""" \("客户<b>"\);$`,
+			name:   "names on another search path",
+			sql:    `SELECT * FROM "账户 ""x""" WHERE "客户<b>" = 73519`,
+			plan:   `Seq Scan on 账户 "x" \[客户<b>\]`,
+			advice: `^CREATE INDEX CONCURRENTLY IF NOT EXISTS "账户_x_客户_b_\w+_idx" ON "银行"."账户 ""x""" \("客户<b>"\);$`,
 		},
 		{
 			name: "partitions", sql: "SELECT * FROM events WHERE kind = $1 AND day < $2", basis: generic,
@@ -211,6 +221,7 @@ func TestPostgreSQL(t *testing.T) {
 		own[i].confirmed = own[i].name != "letter case" && // an expression has no statistics until its index exists
 			own[i].name != "partitions" // a call reads fewer than the generic plan
 	}
+
 	t.Run("without HypoPG", func(t *testing.T) { s.check(t, portable(false)) })
 	s.run(t, "CREATE EXTENSION hypopg")
 	s.run(t, `GRANT USAGE ON SCHEMA "银行" TO mooring_planner; GRANT SELECT ON ALL TABLES IN SCHEMA "银行" TO mooring_planner`)
@@ -226,8 +237,17 @@ func TestPostgreSQL(t *testing.T) {
 				name: "as a query", sql: "WITH d AS (DELETE FROM orders WHERE id = 7 RETURNING id) INSERT INTO tiny SELECT id FROM d",
 				plan: "^Insert on tiny.*orders_pkey",
 			},
-			{name: "denied", sql: sql, failure: `needs INSERT, UPDATE and DELETE for mooring_planner on the tables that it writes in database "shop"`},
-			{name: "granted", sql: sql, before: "GRANT INSERT, DELETE ON orders, tiny TO mooring_planner", plan: "^Delete on orders.*Insert on tiny"},
+			{
+				name:    "denied",
+				sql:     sql,
+				failure: `needs INSERT, UPDATE and DELETE for mooring_planner on the tables that it writes in database "shop"`,
+			},
+			{
+				name:   "granted",
+				sql:    sql,
+				before: "GRANT INSERT, DELETE ON orders, tiny TO mooring_planner",
+				plan:   "^Delete on orders.*Insert on tiny",
+			},
 		})
 	})
 	t.Run("values", func(t *testing.T) { checkValuesOnPostgreSQL(t, s) })
@@ -279,7 +299,12 @@ ALTER TABLE jobs ADD FOREIGN KEY (order_id) REFERENCES orders; CREATE INDEX jobs
 		{name: "other type", sql: "SELECT id FROM orders WHERE customer_id = 73519.5", gap: "another type"},
 		{name: "expression", sql: "SELECT id FROM orders WHERE doc ->> 'kind' = 'hush'", gap: "orders.doc.*expression"},
 		{name: "foreign key", sql: "DELETE FROM orders WHERE id = 7", advice: `"jobs" \("order_id"\)`, note: "foreign key"},
-		{name: "referenced key", sql: "UPDATE orders SET ID = -id WHERE id IN (5, -5)", advice: `"jobs" \("order_id"\)`, note: "key changes"},
+		{
+			name:   "referenced key",
+			sql:    "UPDATE orders SET ID = -id WHERE id IN (5, -5)",
+			advice: `"jobs" \("order_id"\)`,
+			note:   "key changes",
+		},
 		{name: "other column", sql: "UPDATE orders SET note = 'hush' WHERE id = 7"},
 		{
 			name: "cascading key", sql: "UPDATE holder SET id = -id WHERE id = 5", advice: `^[^;]*"swipe" \("card"\);$`,
@@ -298,7 +323,8 @@ INSERT INTO swipe SELECT 1 + n % 5000 FROM generate_series(1, 20000) n; ANALYZE 
 
 func checkTenantsOnPostgreSQL(t *testing.T, s *server) {
 	for _, tenant := range []string{"north", "south"} {
-		s.run(t, fmt.Sprintf(`CREATE SCHEMA %s; CREATE TABLE %[1]s.invoice AS SELECT n id, n %% 20000 payer FROM generate_series(1, 50000) n;
+		s.run(t,
+			fmt.Sprintf(`CREATE SCHEMA %s; CREATE TABLE %[1]s.invoice AS SELECT n id, n %% 20000 payer FROM generate_series(1, 50000) n;
 GRANT USAGE ON SCHEMA %[1]s TO mooring_planner; GRANT SELECT ON %[1]s.invoice TO mooring_planner; ANALYZE %[1]s.invoice`, tenant))
 	}
 	s.run(t, "CREATE INDEX ON north.invoice (payer)")
@@ -326,7 +352,8 @@ GRANT USAGE ON SCHEMA %[1]s TO mooring_planner; GRANT SELECT ON %[1]s.invoice TO
 
 func checkBudget(t *testing.T, s *server) {
 	const depth = 200
-	nested := "SELECT 1 FROM tiny WHERE id = " + strings.Repeat("(SELECT max(id) FROM tiny WHERE id = ", depth) + "7" + strings.Repeat(")", depth)
+	nested := "SELECT 1 FROM tiny WHERE id = " + strings.Repeat("(SELECT max(id) FROM tiny WHERE id = ", depth) + "7" +
+		strings.Repeat(")", depth)
 	s.check(t, []planCase{
 		{name: "deep plan", sql: nested, plan: "Further operators"},
 		{
@@ -375,10 +402,12 @@ func checkMySQL(t *testing.T, s *server) {
 		_, err := s.admin.Ask(function)
 		require.NoError(t, err)
 	}
+
 	slowView := ""
 	if s.engine == state.MySQL {
 		slowView = "too long"
 	}
+
 	const calls = "SELECT * FROM orders WHERE id = count_call()"
 	s.check(t, []planCase{
 		{name: "sample", sql: byCustomer, basis: sampled, plan: `^Full table scan on orders \[customer_id\]\*$`, advice: "NOT EXISTS.*" +

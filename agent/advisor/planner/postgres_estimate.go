@@ -8,7 +8,8 @@ import (
 // These estimate the memory of a session that plans, from measurements of PostgreSQL 15.
 const (
 	// A table, partition or index takes relationBytes, and useBytes each time that the statement reads it.
-	relationBytes, useBytes = 16 << 10, 8 << 10
+	relationBytes = 16 << 10
+	useBytes      = 8 << 10
 	// The planner copies a subquery for each one around it.
 	nestedTokenBytes = 256
 )

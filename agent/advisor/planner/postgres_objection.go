@@ -15,7 +15,8 @@ type postgresObjection struct{ Declined, Object, Owner string }
 // failure takes the limit of relations in the request, and whether the locks or the memory have set it.
 func (o postgresObjection) failure(relations int64, byLocks bool) *Failure {
 	const maxName = 200
-	object, owner := state.Truncate(o.Object, maxName, "…"), state.Truncate(o.Owner, maxName, "…")
+	object := state.Truncate(o.Object, maxName, "…")
+	owner := state.Truncate(o.Owner, maxName, "…")
 	switch o.Declined {
 	case "privileged":
 		return &Failure{Reason: "the role mooring_planner has attributes or roles that planning must not have: revoke them", Kind: Denied}

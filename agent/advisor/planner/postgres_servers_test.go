@@ -41,8 +41,9 @@ var postgresHardCases = []hardCase{
 		query: "SELECT origin FROM copies WHERE origin IN ({7}, {14}, {35}) AND author = {1} ORDER BY id DESC",
 	},
 	{
-		name:  "locals",
-		setup: postgresTable("locals", "CASE WHEN n % 2000 > 0 THEN 'h' || n % 300 END AS host") + postgresTable("posts", "n % 50 AS count"),
+		name: "locals",
+		setup: postgresTable("locals", "CASE WHEN n % 2000 > 0 THEN 'h' || n % 300 END AS host") +
+			postgresTable("posts", "n % 50 AS count"),
 		query: "SELECT sum(p.count) FROM locals l JOIN posts p USING (id) WHERE l.host IS NULL",
 	},
 	{
@@ -84,8 +85,9 @@ var postgresHardCases = []hardCase{
 		query: "SELECT id FROM either WHERE payer = {5} OR payee = {5}",
 	},
 	{
-		name:  "enum",
-		setup: "CREATE TYPE phase AS ENUM ('new', 'done');" + postgresTable("task", "(CASE WHEN n % 6000 = 0 THEN 'new' ELSE 'done' END)::phase AS phase"),
+		name: "enum",
+		setup: "CREATE TYPE phase AS ENUM ('new', 'done');" +
+			postgresTable("task", "(CASE WHEN n % 6000 = 0 THEN 'new' ELSE 'done' END)::phase AS phase"),
 		query: "SELECT id FROM task WHERE phase = {'new'}",
 	},
 	{name: "optout", setup: postgresTable("optout", "n % 20000 > 0 AS tracked"), query: "SELECT id FROM optout WHERE tracked = {false}"},
@@ -100,13 +102,19 @@ var postgresHardCases = []hardCase{
 		setup: "CREATE VIEW outgoing AS SELECT e.id, e.payer AS who, l.task FROM either e JOIN latest l USING (id)",
 		query: "SELECT task FROM outgoing WHERE who = {5}",
 	},
-	{name: "cte", query: "WITH mine AS MATERIALIZED (SELECT id FROM either WHERE payee = {9}) SELECT count(*) FROM mine JOIN latest USING (id)"},
+	{
+		name:  "cte",
+		query: "WITH mine AS MATERIALIZED (SELECT id FROM either WHERE payee = {9}) SELECT count(*) FROM mine JOIN latest USING (id)",
+	},
 	{
 		name:  "prefix",
 		setup: postgresTable("prefix", `md5(n::text) COLLATE "en-x-icu" AS iban`),
 		query: "SELECT id FROM prefix WHERE iban LIKE {'c4ca%'}",
 	},
-	{name: "keyset", query: "SELECT id FROM history WHERE (changed, id) < ({'2026-02-01 00:00+00'}, {9}) ORDER BY changed DESC, id DESC LIMIT 20"},
+	{
+		name:  "keyset",
+		query: "SELECT id FROM history WHERE (changed, id) < ({'2026-02-01 00:00+00'}, {9}) ORDER BY changed DESC, id DESC LIMIT 20",
+	},
 	{name: "nulls", query: "SELECT id FROM history ORDER BY changed DESC NULLS LAST LIMIT {20}"},
 	{name: "newest", query: "SELECT max(changed) FROM history WHERE state = {'s1'}"},
 	{name: "optional", query: "SELECT id FROM either WHERE ({5}::int IS NULL OR payer = {5}) AND ({NULL}::int IS NULL OR payee = {NULL})"},
@@ -207,10 +215,14 @@ var postgresFurtherCases = []hardCase{
 		query:   "SELECT id FROM versions WHERE writer = {'5'}",
 		noIndex: true,
 	},
-	{name: "grouped range", query: "SELECT state, count(*) FROM history WHERE changed BETWEEN {'2026-01-05'} AND {'2026-01-06'} GROUP BY 1"},
+	{
+		name:  "grouped range",
+		query: "SELECT state, count(*) FROM history WHERE changed BETWEEN {'2026-01-05'} AND {'2026-01-06'} GROUP BY 1",
+	},
 	{name: "anti-join", query: "SELECT l.id FROM latest l LEFT JOIN either e ON e.payee = l.id WHERE l.id IN ({5}, {6}) AND e.id IS NULL"},
-	{name: "lateral", query: "SELECT * FROM latest l, LATERAL (SELECT id FROM purge WHERE device = l.id ORDER BY position DESC LIMIT 1) p " +
-		"WHERE l.id < 20"},
+	{name: "lateral",
+		query: "SELECT * FROM latest l, LATERAL (SELECT id FROM purge WHERE device = l.id ORDER BY position DESC LIMIT 1) p " +
+			"WHERE l.id < 20"},
 	{name: "update from", query: "UPDATE latest l SET task = 0 FROM either e WHERE e.id = l.id AND e.payer = {5}"},
 	{name: "exists alone", query: "SELECT EXISTS (SELECT 1 FROM either WHERE payee = {99999})"},
 	{name: "page", query: "SELECT * FROM queue WHERE rank = {3} ORDER BY due DESC LIMIT {20} OFFSET {40}"},

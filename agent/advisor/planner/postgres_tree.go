@@ -40,7 +40,9 @@ func (t *tree) fromPostgres(p postgresNode, cost float64) *node {
 		operator = p.JoinType + " " + p.Type
 	}
 	n, d := t.newNode(operator)
-	n.Rows, n.Cost, n.Index = &p.Rows, &p.TotalCost, p.Index
+	n.Rows = &p.Rows
+	n.Cost = &p.TotalCost
+	n.Index = p.Index
 	conditions := []string{p.IndexCond, p.Recheck, p.Filter, p.HashCond, p.MergeCond, p.JoinFilter}
 	d.conditions = slices.DeleteFunc(conditions, func(c string) bool { return c == "" })
 	d.sortKeys = slices.Concat(p.SortKey, p.GroupKey)
@@ -60,7 +62,8 @@ func (t *tree) fromPostgres(p postgresNode, cost float64) *node {
 	}
 
 	if p.Relation != "" {
-		n.Schema, n.Table = p.Schema, p.Relation
+		n.Schema = p.Schema
+		n.Table = p.Relation
 		if p.Alias != p.Relation {
 			n.Alias = p.Alias
 		}
@@ -78,7 +81,8 @@ func (t *tree) fromPostgres(p postgresNode, cost float64) *node {
 	for _, child := range p.Plans {
 		once += child.TotalCost
 	}
-	costs, sum := make([]float64, len(p.Plans)), 0.0
+	costs := make([]float64, len(p.Plans))
+	sum := 0.0
 	for i, child := range p.Plans {
 		costs[i] = child.TotalCost * p.runsOf(i, once)
 		sum += costs[i]

@@ -63,7 +63,8 @@ func (a *allowance) Afford(time.Duration) error {
 }
 
 func openServer(t *testing.T, name string, e state.Engine) *server {
-	s, path := &server{engine: e, address: *recordFrom, answers: map[string][]exchange{}}, "testdata/"+name+".json.gz"
+	s := &server{engine: e, address: *recordFrom, answers: map[string][]exchange{}}
+	path := "testdata/" + name + ".json.gz"
 	if *recordFrom == "" {
 		f, err := os.Open(path)
 		require.NoError(t, err)
@@ -73,6 +74,7 @@ func openServer(t *testing.T, name string, e state.Engine) *server {
 		require.NoError(t, json.NewDecoder(r).Decode(&s.answers))
 		return s
 	}
+
 	s.setUp(t)
 	t.Cleanup(func() {
 		var data bytes.Buffer
@@ -100,13 +102,19 @@ func (s *server) setUp(t *testing.T) {
 		s.setUpMongoDB(t)
 		return
 	}
-	user, script, schema := "root", "mysql.sql", "mysql.sql"
+
+	user := "root"
+	script := "mysql.sql"
+	schema := "mysql.sql"
 	switch s.engine {
 	case state.PostgreSQL:
-		user, script, schema = "postgres", "postgresql.sql", "postgresql.sql"
+		user = "postgres"
+		script = "postgresql.sql"
+		schema = "postgresql.sql"
 	case state.TiDB:
 		script = "tidb.sql"
 	}
+
 	var err error
 	s.admin, err = s.login(user, "", "")
 	require.NoError(t, err)
@@ -122,6 +130,7 @@ func (s *server) setUp(t *testing.T) {
 	} else {
 		s.run(t, "SET max_execution_time = 0")
 	}
+
 	for _, path := range []string{"testdata/" + schema, "../../../deploy/probes/" + script, "../../../deploy/probes/plans/" + script} {
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
@@ -151,10 +160,12 @@ func (s *server) run(t *testing.T, script string) {
 	if s.admin == nil || script == "" {
 		return
 	}
+
 	statements := sqltext.Split(s.dialect()|sqltext.SafeCharset, []byte(script))
 	if statements == nil {
 		statements = [][]byte{[]byte(script)}
 	}
+
 	for _, statement := range statements {
 		_, err := s.admin.Ask(string(statement))
 		require.NoError(t, err, "%s", statement)
@@ -188,7 +199,8 @@ type conn struct {
 }
 
 func (c *conn) Ask(words ...string) (reply.Rows, error) {
-	name, x := c.t.Name(), exchange{Database: c.database, Words: words}
+	name := c.t.Name()
+	x := exchange{Database: c.database, Words: words}
 	if c.live != nil {
 		var err error
 
@@ -201,7 +213,8 @@ func (c *conn) Ask(words ...string) (reply.Rows, error) {
 		c.answers[name] = append(c.answers[name], x)
 	} else {
 		require.NotEmpty(c.t, c.answers[name], "record again: the server was not asked %q", words)
-		x, c.answers[name] = c.answers[name][0], c.answers[name][1:]
+		x = c.answers[name][0]
+		c.answers[name] = c.answers[name][1:]
 		require.Equal(c.t, append(x.Words, x.Database), append(words, c.database), "record again after changing a query")
 	}
 	if x.Failure != nil {
@@ -223,7 +236,9 @@ func (s *server) statement(c planCase) Statement {
 	x := Statement{Normalized: string(sqltext.AppendShortened(nil, s.dialect(), []byte(c.sql), digestBytes))}
 	x.Usage = c.usage
 	if !c.noSample {
-		x.Sample, x.Types, x.Database = c.sql, c.types, cmp.Or(c.database, "shop")
+		x.Sample = c.sql
+		x.Types = c.types
+		x.Database = cmp.Or(c.database, "shop")
 	}
 	return x
 }

@@ -23,12 +23,16 @@ func (s *session) connect(database string, restrict func() error) error {
 	if s.conn != nil && s.database == database {
 		return nil
 	}
+
 	s.close()
 	conn, err := s.dial(database)
 	if err != nil {
 		return loginFailure(database, err)
 	}
-	s.conn, s.database, s.tables = conn, database, map[catalog.Name]*catalog.Table{}
+
+	s.conn = conn
+	s.database = database
+	s.tables = map[catalog.Name]*catalog.Table{}
 	if err = restrict(); err != nil {
 		s.close()
 	}

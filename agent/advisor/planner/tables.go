@@ -112,7 +112,8 @@ func (d *draft) reads(dialect sqltext.Dialect, tables []*catalog.Table) (all []i
 
 		r := d.readOf(n, dialect, table)
 		i := slices.IndexFunc(all, func(other indexadvice.Read) bool {
-			return len(r.Partitions) > 0 && other.Table == table && other.Alias == r.Alias && !slices.Contains(other.Partitions, r.Partitions[0])
+			return len(r.Partitions) > 0 && other.Table == table && other.Alias == r.Alias &&
+				!slices.Contains(other.Partitions, r.Partitions[0])
 		})
 		switch {
 		case i >= 0:

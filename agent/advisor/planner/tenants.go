@@ -18,7 +18,9 @@ type Reach struct {
 
 func sessionTables(s *sqlshape.Statement, planned []*catalog.Table) []string {
 	return slices.DeleteFunc(unqualified(s), func(name string) bool {
-		return !slices.ContainsFunc(planned, func(t *catalog.Table) bool { return t.Table == name && !slices.Contains(systemSchemas, t.Schema) })
+		return !slices.ContainsFunc(planned, func(t *catalog.Table) bool {
+			return t.Table == name && !slices.Contains(systemSchemas, t.Schema)
+		})
 	})
 }
 

@@ -63,29 +63,36 @@ func (t *tidb) plan(s Statement) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	err = t.checkRequired(s)
 	if err != nil {
 		return nil, err
 	}
+
 	executed, database, err := t.executed(s)
 	if err != nil {
 		return nil, err
 	}
+
 	d, err := t.newDraft(cmp.Or(database, s.Database), parsed)
 	if err != nil {
 		return nil, err
 	}
+
 	var root *node
 	if len(parsed.Query.List) > 0 {
 		explain := t.explainer(d)
-		root, d.basis = d.fromTiDB(executed), agentpb.BasisExecuted
+		root = d.fromTiDB(executed)
+		d.basis = agentpb.BasisExecuted
 		if root == nil {
 			rows, basis, err := explain(nil)
 			if err != nil {
 				return nil, err
 			}
-			root, d.basis = d.fromTiDB(rows), basis
+			root = d.fromTiDB(rows)
+			d.basis = basis
 		}
+
 		d.trial = func(indexes []indexadvice.Index) (float64, error) {
 			rows, _, err := explain(indexes)
 			if err != nil {
@@ -98,9 +105,11 @@ func (t *tidb) plan(s Statement) (*draft, error) {
 			root = root.Children[0]
 		}
 	}
+
 	if root == nil && parsed.Verb == "" {
 		return nil, errMalformed
 	}
+
 	d.withLengths = catalog.MySQL{Querier: t}.WithLengths
 	d.resolveAliases(root, parsed.Query.Structure().Tables)
 	d.finish(root, parsed, d.database)
@@ -124,11 +133,13 @@ func (t *tidb) executed(s Statement) (rows []tidbRow, database string, _ error) 
 	if len(found) == 0 {
 		return nil, "", err
 	}
+
 	row := found[max(0, slices.IndexFunc(found, func(e summaryEntry) bool { return e.Database == s.Database }))]
 	plan, err := reply.Query[string](t, tidbPlan, row.Digest, row.PlanDigest, row.Database)
 	if len(plan) == 0 {
 		return nil, "", err
 	}
+
 	// The first line names the columns. Each line starts with a tab.
 	var names []string
 	for line := range strings.Lines(plan[0]) {
@@ -201,6 +212,7 @@ func (t *tidb) bindConstants(d *draft) (sqlshape.Tokens, error) {
 	if err != nil {
 		return sqlshape.Tokens{}, err
 	}
+
 	constants := map[string]string{}
 	for i, token := range query.List {
 		if !isVariable.MatchString(token.Text) {
@@ -264,10 +276,12 @@ func withHypothetical(query sqlshape.Tokens, indexes []indexadvice.Index) (_ sql
 		}
 		hints += " HYPO_INDEX(" + strings.Join(parts, ", ") + ")"
 	}
+
 	at := query.MainSelect()
 	if hints == "" || at == len(query.List) || strings.Contains(hints, "*/") {
 		return query, hints == ""
 	}
+
 	query = query.Clone()
 	if own := query.At(at + 1); own.Kind == sqltext.Hint { // only one comment of hints counts
 		query.List[at+1].Text = "/*+" + hints + " " + strings.TrimPrefix(own.Text, "/*+")

@@ -53,8 +53,10 @@ func TestTiDB(t *testing.T) {
 		},
 	}
 	for i := range ran {
-		ran[i].before, ran[i].basis = ran[i].sql, executed
+		ran[i].before = ran[i].sql
+		ran[i].basis = executed
 	}
+
 	t.Run("without SELECT", func(t *testing.T) {
 		s.check(t, ran)
 		s.check(t, []planCase{
@@ -75,6 +77,7 @@ func TestTiDB(t *testing.T) {
 	for i := range ran {
 		ran[i].confirmed = true
 	}
+
 	t.Run("executed", func(t *testing.T) { s.check(t, ran) })
 	t.Run("guessed rows", func(t *testing.T) {
 		const list = "SELECT created FROM orders WHERE customer_id IN (1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16)"

@@ -31,6 +31,7 @@ func (t *tree) fromTiDB(rows []tidbRow) (root *node) {
 		if id == nil {
 			continue
 		}
+
 		n, d := t.newNode(id[2])
 		if estimate, err := strconv.ParseFloat(row.rows, 64); err == nil {
 			n.Rows = &estimate
@@ -38,19 +39,25 @@ func (t *tree) fromTiDB(rows []tidbRow) (root *node) {
 		if cost, err := strconv.ParseFloat(row.cost, 64); err == nil {
 			n.Cost = &cost
 		}
+
 		depth := len([]rune(id[1])) / 2
 		// Readers and joins repeat the table of the scan below them.
 		reads := strings.HasSuffix(n.Operator, "Scan") || strings.HasSuffix(n.Operator, "Point_Get")
 		if object := tidbObject.FindStringSubmatch(row.info); object != nil && reads {
-			n.Table, n.Index, n.Access = object[1], object[2], agentpb.AccessIndex
+			n.Table = object[1]
+			n.Index = object[2]
+			n.Access = agentpb.AccessIndex
 			if strings.Contains(n.Operator, "FullScan") {
 				n.Access = agentpb.AccessFull
 			}
+
 			read, _ := strconv.ParseFloat(row.read, 64)
 			for column := range strings.SplitSeq(object[3], ", ") {
 				d.sortKeys = append(d.sortKeys, quoteMySQL(column))
 			}
-			d.examined, n.CostShare = max(read, n.GetRows()), max(1, cmp.Or(read, n.GetRows()))
+
+			d.examined = max(read, n.GetRows())
+			n.CostShare = max(1, cmp.Or(read, n.GetRows()))
 			if i > 0 && strings.Contains(rows[i-1].id, "Selection") { // it is the scan's filter
 				d.returned, _ = strconv.ParseFloat(cmp.Or(rows[i-1].read, rows[i-1].rows), 64)
 				d.filter = tidbComparisons(rows[i-1].info)
@@ -60,9 +67,11 @@ func (t *tree) fromTiDB(rows []tidbRow) (root *node) {
 				d.sortKeys = append(d.sortKeys, quoteMySQL(m[1]))
 			}
 		}
+
 		switch {
 		case root == nil:
-			root, depth = n, 0
+			root = n
+			depth = 0
 		case depth == 0: // the definition of a WITH query or a scalar subquery
 			root.Children = append(root.Children, n)
 		default:

@@ -14,7 +14,10 @@ import (
 )
 
 // These limit the size of a plan. Protocol buffers limit the depth of messages too.
-const maxNodes, maxDepth = 200, 40
+const (
+	maxNodes = 200
+	maxDepth = 40
+)
 
 type node = agentpb.PlanNode
 
@@ -49,7 +52,8 @@ func (t *tree) newNode(operator string) (*node, *detail) {
 	if t.details == nil {
 		t.details = map[*node]*detail{}
 	}
-	n, d := &node{Operator: operator}, &detail{}
+	n := &node{Operator: operator}
+	d := &detail{}
 	t.details[n] = d
 	return n, d
 }
@@ -69,7 +73,8 @@ func (t *tree) finish(root *node, s *sqlshape.Statement, schema string) {
 	t.root = root
 	if s != nil && s.Verb != "" {
 		t.root, _ = t.newNode(string(s.Verb))
-		t.root.Schema, t.root.Table = cmp.Or(s.Target.Schema, schema), s.Target.Name
+		t.root.Schema = cmp.Or(s.Target.Schema, schema)
+		t.root.Table = s.Target.Name
 		if root != nil {
 			t.root.Children = []*node{root}
 		}
@@ -110,13 +115,15 @@ func tableOf(n *node, tables []*catalog.Table) *catalog.Table {
 // addColumns gives each node the columns in its conditions. A word counts only if the catalog has it.
 func (t *tree) addColumns(d sqltext.Dialect, tables []*catalog.Table) {
 	for n := range t.root.All() {
-		own, candidates := t.details[n], tables
+		own := t.details[n]
+		candidates := tables
 		if own == nil {
 			continue
 		}
 		if n.Table != "" {
 			candidates = []*catalog.Table{tableOf(n, tables)}
 		}
+
 		for _, text := range slices.Concat(own.conditions, own.sortKeys) {
 			tokens, _ := sqlshape.Tokenize(d, text)
 			for _, name := range tokens.Columns() {

@@ -16,13 +16,16 @@ const (
 	// MaxPlans limits the plans of one statement in memory and in a reply.
 	MaxPlans = 5
 	// A statement is planned again after these times: one that a finding names, a heavy one, and any other.
-	namedPeriod, heavyPeriod, lightPeriod = 30 * time.Second, 5 * time.Minute, time.Hour
+	namedPeriod = 30 * time.Second
+	heavyPeriod = 5 * time.Minute
+	lightPeriod = time.Hour
 	// ddlPeriod limits the plans after DDL, which some applications run all the time.
 	ddlPeriod = time.Minute
 	// speedFactor is the change of a statement's mean time that suggests another plan.
 	speedFactor = 2
 	// A failure that can pass is retried after a pause that doubles. Others are retried after maxRetry.
-	minRetry, maxRetry = 15 * time.Second, time.Hour
+	minRetry = 15 * time.Second
+	maxRetry = time.Hour
 	// requestedRetry is how soon a user, who may have fixed the cause, can have a failure retried.
 	requestedRetry = 30 * time.Second
 )
@@ -72,6 +75,7 @@ func (e *entry) reasonToPlan(now time.Time, mean time.Duration, heavy bool, ddl 
 	if e.mean == 0 {
 		e.mean = mean
 	}
+
 	age := now.Sub(e.attempted)
 	slower := mean > speedFactor*e.mean
 	switch {
@@ -96,7 +100,8 @@ func (e *entry) mayPass() bool {
 }
 
 func (e *entry) failed(f *planner.Failure, now time.Time) {
-	e.failure, e.attempted = f, now
+	e.failure = f
+	e.attempted = now
 
 	e.pause = min(max(minRetry, 2*e.pause), maxRetry)
 	if !e.mayPass() {
@@ -107,7 +112,9 @@ func (e *entry) failed(f *planner.Failure, now time.Time) {
 // succeeded reports whether the plan has changed.
 func (e *entry) succeeded(r *planner.Result, advised bool, now time.Time) (changed bool) {
 	plan := proto.CloneOf(r.Plan)
-	plan.Digest, plan.FirstSeen, plan.LastSeen = e.digest, timestamppb.New(now), timestamppb.New(now)
+	plan.Digest = e.digest
+	plan.FirstSeen = timestamppb.New(now)
+	plan.LastSeen = timestamppb.New(now)
 	if len(e.plans) > 0 {
 		last := e.plans[0]
 		// Executed and estimated plans differ in details, such as parallel workers.
@@ -115,11 +122,16 @@ func (e *entry) succeeded(r *planner.Result, advised bool, now time.Time) (chang
 
 		changed = !same && last.PodUid == plan.PodUid
 		if same {
-			plan.FirstSeen, e.plans = last.FirstSeen, e.plans[1:]
+			plan.FirstSeen = last.FirstSeen
+			e.plans = e.plans[1:]
 		}
 	}
 	e.push(plan)
-	e.result, e.advised, e.failure, e.pause, e.attempted = r, advised, nil, 0, now
+	e.result = r
+	e.advised = advised
+	e.failure = nil
+	e.pause = 0
+	e.attempted = now
 	return changed
 }
 

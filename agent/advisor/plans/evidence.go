@@ -62,6 +62,7 @@ func planLines(plans []*agentpb.ExecutionPlan, since time.Time) (lines []string)
 	if len(plans) == 0 {
 		return nil
 	}
+
 	clock := func(p *agentpb.ExecutionPlan) string { return p.GetFirstSeen().AsTime().Format("15:04:05 UTC") }
 	before := 0
 	for before < len(plans)-1 && !plans[before].GetFirstSeen().AsTime().Before(since) {
@@ -70,6 +71,7 @@ func planLines(plans []*agentpb.ExecutionPlan, since time.Time) (lines []string)
 	if before == 0 && len(plans) > 1 && since.Sub(plans[0].GetFirstSeen().AsTime()) < relatedWithin {
 		before = 1
 	}
+
 	switch latest := plans[0]; {
 	case before > 0:
 		lines = append(lines, "plan before: "+plans[before].Summary(plans[before-1]))
@@ -80,6 +82,7 @@ func planLines(plans []*agentpb.ExecutionPlan, since time.Time) (lines []string)
 	default:
 		return []string{"plan, of which no earlier one is known: " + latest.Summary(nil)}
 	}
+
 	for i := before - 1; i >= 0; i-- {
 		lines = append(lines, "plan since "+clock(plans[i])+": "+plans[i].Summary(plans[i+1]))
 	}

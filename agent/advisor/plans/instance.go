@@ -27,8 +27,9 @@ const (
 	// maxFailures ends a round, because each failure counts as an error of the instance.
 	maxFailures = 2
 	// Tracking pauses after the server was unreachable, and after consecutive denials, which mean that grants are missing.
-	unreachablePause, deniedPause = 30 * time.Second, 10 * time.Minute
-	maxDenials                    = 3
+	unreachablePause = 30 * time.Second
+	deniedPause      = 10 * time.Minute
+	maxDenials       = 3
 )
 
 // instance has the plans of one server.
@@ -68,9 +69,11 @@ func (x *instance) start(step *trend.Summary, now time.Time) bool {
 	if step.End().Equal(x.stepEnd) && !x.urgent || now.Before(x.paused) {
 		return false
 	}
+
 	select {
 	case x.busy <- struct{}{}:
-		x.stepEnd, x.urgent = step.End(), false
+		x.stepEnd = step.End()
+		x.urgent = false
 		return true
 	default:
 		return false
@@ -84,6 +87,7 @@ func (x *instance) restore(ctx context.Context) {
 	if x.restored {
 		return
 	}
+
 	x.restored = true
 	stored := x.cfg.Stored(ctx, x.id)
 	x.mu.Lock()
@@ -184,19 +188,24 @@ func (x *instance) round(ctx context.Context, in *state.InstanceStatus, step *tr
 	x.restore(ctx)
 	p := x.cfg.Open(ctx, &in.Instance)
 	defer p.Close()
-	start, failures := time.Now(), 0
+	start := time.Now()
+	failures := 0
 	for _, j := range x.due(in, step, start) {
 		// Routine plans leave some of the rate to those that an incident needs.
-		reserve, serverTime := float64(trackedBurst/6), routineReserve
+		reserve := float64(trackedBurst / 6)
+		serverTime := routineReserve
 		if j.reason >= changedSpeed {
-			reserve, serverTime = 1, 0
+			reserve = 1
+			serverTime = 0
 		}
 		if x.cfg.Budgets.Of(x.id).Afford(serverTime) != nil {
 			return
 		}
+
 		if x.tracked.Tokens() < reserve || time.Since(start) > roundTime || failures == maxFailures || ctx.Err() != nil {
 			return
 		}
+
 		f := x.plan(p, j.entry, j.reason >= changedSpeed, j.mean)
 		if f == nil || f.Kind != planner.Permanent {
 			x.tracked.Allow()
@@ -208,6 +217,7 @@ func (x *instance) round(ctx context.Context, in *state.InstanceStatus, step *tr
 		if f != nil && f.Kind == planner.Unreachable {
 			return
 		}
+
 		if f != nil && f.Kind != planner.Permanent {
 			failures++
 		}
@@ -238,7 +248,8 @@ func (x *instance) plan(p Planner, e *entry, advise bool, mean time.Duration) *p
 		e.failed(f, now)
 		return f
 	}
-	x.denials, x.paused = 0, time.Time{}
+	x.denials = 0
+	x.paused = time.Time{}
 	result.Plan.PodUid = x.podUID
 
 	e.sampled = one.Time

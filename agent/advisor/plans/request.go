@@ -27,7 +27,8 @@ const (
 	// ratePeriod is the period of the rates in advice.
 	ratePeriod = 5 * time.Minute
 	// These limit the statements that advice lists.
-	maxAffected, affectedText = 10, 200
+	maxAffected  = 10
+	affectedText = 200
 	// oldSample is the age from which a sample's values may no longer be typical.
 	oldSample = 24 * time.Hour
 )
@@ -248,6 +249,7 @@ func tableMessage(t *catalog.Table) *agentpb.PlannedTable {
 	if !t.Analyzed.IsZero() {
 		m.Analyzed = timestamppb.New(t.Analyzed)
 	}
+
 	for _, x := range t.Indexes {
 		m.Indexes = append(m.Indexes, &agentpb.TableIndex{
 			Name: x.Name, Keys: keyNames(x.Keys), Unique: x.Unique, Partial: x.Partial, Invalid: x.Invalid,

@@ -22,7 +22,9 @@ import (
 // payments and the schema south lack the index.
 func (r *rig) withTenants(schemas []string, logins ...state.Session) {
 	r.logins = logins
-	r.samples.Add("db", lookup, time.Now(), func() sample.Sample { return sample.Sample{Database: logins[0].Database, User: logins[0].User} })
+	r.samples.Add("db", lookup, time.Now(), func() sample.Sample {
+		return sample.Sample{Database: logins[0].Database, User: logins[0].User}
+	})
 	r.called(lookup, 1000)
 
 	r.planFor = func(s planner.Statement) (*planner.Result, error) {
@@ -94,7 +96,8 @@ func TestTheTenantThatIsSeenRunningComesFirstButIsNoAllClear(t *testing.T) {
 
 func TestOneStatementInTwoSchemas(t *testing.T) {
 	run(t, func(r *rig) {
-		r.withTenants([]string{"north", "south"}, state.Session{Database: "bank", User: "north"}, state.Session{Database: "bank", User: "south"})
+		r.withTenants([]string{"north", "south"}, state.Session{Database: "bank", User: "north"},
+			state.Session{Database: "bank", User: "south"})
 
 		plan := r.indexPlan()
 		require.Len(t, plan.Add, 1)

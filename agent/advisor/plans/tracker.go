@@ -24,11 +24,13 @@ import (
 
 const (
 	// These pace the plans of an instance that the agent makes by itself, each of which can be a login and a logged error.
-	trackedEvery, trackedBurst = 5 * time.Second, 30
+	trackedEvery = 5 * time.Second
+	trackedBurst = 30
 	// routineReserve is the server's time that routine plans leave to incidents and users.
 	routineReserve = time.Second
 	// maxRounds limits the instances that are planned concurrently, and roundTime how long one round starts new plans.
-	maxRounds, roundTime = 4, 5 * time.Second
+	maxRounds = 4
+	roundTime = 5 * time.Second
 )
 
 // Steps has the recent history of instances, as trendbook.Book does.
@@ -142,7 +144,8 @@ func (t *Tracker) Report(next *state.Snapshot) {
 		in := &next.Instances[i]
 		if x := t.instance(in.ID); x != nil {
 			x.mu.Lock()
-			in.Changes, x.changes = append(in.Changes, x.changes...), nil
+			in.Changes = append(in.Changes, x.changes...)
+			x.changes = nil
 			x.mu.Unlock()
 		}
 	}
@@ -154,6 +157,7 @@ func (t *Tracker) Plans(id string) (all []*agentpb.ExecutionPlan) {
 	if x == nil {
 		return nil
 	}
+
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, e := range x.entries {

@@ -22,7 +22,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/system/panics"
 )
 
-const lookup, write = "00000000000000aa", "00000000000000bb"
+const (
+	lookup = "00000000000000aa"
+	write  = "00000000000000bb"
+)
 
 // rig is one instance, its steps and its server.
 type rig struct {
@@ -59,7 +62,9 @@ func run(t *testing.T, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{t: t, operator: "Index Scan", mean: time.Millisecond}
 		r.texts = map[string]string{lookup: "select * from t where a = ?", write: "insert into t values (?)"}
-		r.in.ID, r.in.Engine, r.in.Active = "db", state.PostgreSQL, &state.Active{Up: new(true)}
+		r.in.ID = "db"
+		r.in.Engine = state.PostgreSQL
+		r.in.Active = &state.Active{Up: new(true)}
 		r.samples.Watch([]string{"db"})
 		r.restart()
 		test(r)
@@ -101,7 +106,8 @@ func (r *rig) Plan(s planner.Statement, advise bool) (*planner.Result, error) {
 		return r.planFor(s)
 	}
 
-	result.Plan.Fingerprint, result.Plan.Root = r.operator, &agentpb.PlanNode{Operator: r.operator, Table: "t", Access: "any"}
+	result.Plan.Fingerprint = r.operator
+	result.Plan.Root = &agentpb.PlanNode{Operator: r.operator, Table: "t", Access: "any"}
 	result.Plan.Database = cmp.Or(s.Database, r.database)
 	result.Gaps = r.gaps
 	r.usage = s.Usage
@@ -119,7 +125,8 @@ func (r *rig) pass(d time.Duration) {
 		for digest := range r.texts {
 			d := trend.DigestSummary{ID: digest}
 
-			d.Calls, d.Busy = 10, time.Millisecond
+			d.Calls = 10
+			d.Busy = time.Millisecond
 			if digest == lookup {
 				d.Busy = 10 * r.mean
 			}
@@ -146,11 +153,13 @@ func TestASlowerStatementShowsItsPlanBeforeAndAfter(t *testing.T) {
 		require.InDelta(r.t, int(time.Hour/heavyPeriod), r.attempts, 1)
 
 		since := time.Now().Add(time.Second)
-		r.operator, r.mean = "Seq Scan", time.Second
+		r.operator = "Seq Scan"
+		r.mean = time.Second
 		r.pass(trend.Step)
 		require.Equal(r.t, []state.Change{{Time: time.Now().Round(0), Kind: state.ChangePlan, Detail: "digest " + lookup}}, r.changes)
 		lines, ddl := r.Evidence("db", lookup, since)
-		require.Regexp(r.t, `^plan before: Index Scan on t\nplan since .*: Seq Scan on t\nmissing index \(a suggestion`, strings.Join(lines, "\n"))
+		require.Regexp(r.t, `^plan before: Index Scan on t\nplan since .*: Seq Scan on t\nmissing index \(a suggestion`,
+			strings.Join(lines, "\n"))
 		require.Equal(r.t, `CREATE INDEX CONCURRENTLY IF NOT EXISTS "t_a_583f38_idx" ON "s"."t" ("a");`, ddl)
 		advice := r.request(false).GetAdvice()[0]
 		require.Equal(r.t, []string{lookup, write}, []string{advice.GetHelps()[0].GetDigest(), advice.GetWrites()[0].GetDigest()})
@@ -200,13 +209,15 @@ func TestThePlannerLearnsOfTheCallsAndReportsItsGaps(t *testing.T) {
 func TestAChangeAcrossARestartIsNoticed(t *testing.T) {
 	run(t, func(r *rig) {
 		r.pass(time.Minute)
-		r.stored, r.operator = r.Plans("db"), "Seq Scan"
+		r.stored = r.Plans("db")
+		r.operator = "Seq Scan"
 		r.restart()
 		r.pass(time.Minute)
 		require.Len(r.t, r.changes, 1)
 		require.Len(r.t, r.request(false).GetPlans(), 2)
 
-		r.in.PodUID, r.changes = "another", nil
+		r.in.PodUID = "another"
+		r.changes = nil
 		r.pass(time.Minute)
 		lines, _ := r.Evidence("db", lookup, time.Now())
 		require.Empty(r.t, r.changes)
@@ -222,11 +233,13 @@ func TestAFailureIsRemembered(t *testing.T) {
 				r.pass(time.Minute)
 				r.Evidence("db", lookup, time.Now())
 			}
+
 			require.LessOrEqual(r.t, r.attempts, most)
 			before := r.attempts
 			for range 10 {
 				require.Equal(r.t, "no", r.request(true).GetUnavailable())
 			}
+
 			require.LessOrEqual(r.t, r.attempts, before+1)
 			r.failure = nil
 			time.Sleep(requestedRetry)
@@ -256,7 +269,8 @@ func TestRatesAreLimited(t *testing.T) {
 		}
 		r.pass(time.Minute)
 		require.LessOrEqual(r.t, r.all, trackedBurst+int(time.Minute/trackedEvery))
-		r.operator, r.mean = "Seq Scan", time.Second
+		r.operator = "Seq Scan"
+		r.mean = time.Second
 		r.pass(trend.Step)
 		require.Len(r.t, r.changes, 1, "routine plans must not delay that of an incident")
 

@@ -53,6 +53,7 @@ func mayAdmit(a catalog.Account, l Login) bool {
 	if a.Name != l.User {
 		return false
 	}
+
 	network, isNetwork := catalog.ParseNetwork(a.Host)
 	switch prefix, _, _ := strings.Cut(strings.ReplaceAll(a.Host, "_", "%"), "%"); {
 	case prefix == "":
@@ -110,7 +111,8 @@ func noPassword(in *Input, r *result) {
 		openRedis(in, r)
 	default:
 		r.needs(catalog.Accounts)
-		r.describe(in.withSource("set a password, or lock the account", "accounts"), "checked %s", units.Counted(len(in.Accounts), "account"))
+		r.describe(in.withSource("set a password, or lock the account", "accounts"), "checked %s",
+			units.Counted(len(in.Accounts), "account"))
 		for _, a := range in.Accounts {
 			if a.CanLogin && a.NoPassword {
 				r.add(a.ID(), "ALTER USER "+in.account(a)+" IDENTIFIED BY <password>;", "is %s logs in without a password", kindOf(a))
@@ -176,13 +178,15 @@ func (in *Input) isApplication(l Login) bool {
 }
 
 func superuserLogins(in *Input, r *result) {
-	logins, sources := in.recentLogins(), map[string][]string{}
+	logins := in.recentLogins()
+	sources := map[string][]string{}
 	r.describe(in.withSource("give the application an account with only the privileges that it needs", "accounts"),
 		"checked who has logged in during the last %s, and who is connected", period(in.observed()))
 	if in.Access.Since.IsZero() {
 		r.Summary = "checked who is connected once a minute"
 		r.lacks(unreadLogins)
 	}
+
 	for _, l := range logins {
 		if !in.isApplication(l) || in.isOperators(l.User) {
 			continue
@@ -191,6 +195,7 @@ func superuserLogins(in *Input, r *result) {
 			sources[a.ID()] = append(sources[a.ID()], l.source())
 		}
 	}
+
 	for id, from := range sources {
 		r.add(id, "", "is a superuser, and logs in from %s", some(from))
 	}
@@ -206,6 +211,7 @@ func newNetworks(in *Input, r *result) {
 	if in.Access.Since.IsZero() {
 		r.lacks(unreadLogins)
 	}
+
 	r.describe("find out who it is; if it is legitimate, add the network to spec.sessions.expected.networks or exempt it",
 		"compared the logins of the last %s with the networks that each account used before", period(in.observed()))
 	sources := map[string][]string{}
@@ -218,6 +224,7 @@ func newNetworks(in *Input, r *result) {
 			sources[object] = append(sources[object], l.source())
 		}
 	}
+
 	for object, from := range sources {
 		r.add(object, "", "is new for this account: %s", some(from))
 	}

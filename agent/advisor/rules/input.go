@@ -105,8 +105,10 @@ const (
 	defaultUnusedAfter = 35 * 24 * time.Hour
 	defaultLookback    = 24 * time.Hour
 
-	defaultTransactionRows, defaultScanRows = 10_000, 100_000
-	defaultCachePercent, defaultJoinTables  = 80, 3
+	defaultTransactionRows = 10_000
+	defaultScanRows        = 100_000
+	defaultCachePercent    = 80
+	defaultJoinTables      = 3
 	// The pods of one cluster have a different /24 on each node.
 	defaultNetworkPrefix = 16
 )
@@ -115,8 +117,10 @@ const (
 func WithDefaults(p *agentpb.InspectionPolicy) *agentpb.InspectionPolicy {
 	p.UnusedAfter = durationpb.New(cmp.Or(p.UnusedAfter.AsDuration(), defaultUnusedAfter))
 	p.Lookback = durationpb.New(cmp.Or(p.Lookback.AsDuration(), defaultLookback))
-	p.CachePercent, p.JoinTables = cmp.Or(p.CachePercent, defaultCachePercent), cmp.Or(p.JoinTables, defaultJoinTables)
-	p.TransactionRows, p.ScanRows = cmp.Or(p.TransactionRows, defaultTransactionRows), cmp.Or(p.ScanRows, defaultScanRows)
+	p.CachePercent = cmp.Or(p.CachePercent, defaultCachePercent)
+	p.JoinTables = cmp.Or(p.JoinTables, defaultJoinTables)
+	p.TransactionRows = cmp.Or(p.TransactionRows, defaultTransactionRows)
+	p.ScanRows = cmp.Or(p.ScanRows, defaultScanRows)
 	p.NetworkPrefix = cmp.Or(p.NetworkPrefix, defaultNetworkPrefix)
 	return p
 }

@@ -34,7 +34,8 @@ func replicationSlots(in *Input, r *result) {
 		}
 		// Dropping it cannot be undone, so the remedy is a decision.
 		remedy := "if its client will not return, run SELECT pg_drop_replication_slot(" + postgresLiteral(slot.Name) + ")"
-		r.add(slot.Name, inDatabase(remedy, slot.Database), "is an inactive slot, for which the server keeps %s of log", size(slot.RetainedBytes))
+		r.add(slot.Name, inDatabase(remedy, slot.Database), "is an inactive slot, for which the server keeps %s of log",
+			size(slot.RetainedBytes))
 	}
 }
 

@@ -60,7 +60,10 @@ func (in *Input) cacheBytes(name string) int64 {
 
 func (in *Input) setSize(name string, bytes int64) string {
 	// InnoDB rounds its size up to whole chunks, and WiredTiger has a minimum.
-	const chunk, minMongoGB = 128 * mebibyte, 0.25
+	const (
+		chunk      = 128 * mebibyte
+		minMongoGB = 0.25
+	)
 	switch {
 	case name == mongoCache:
 		return in.set(name, fmt.Sprintf("%.2f", max(minMongoGB, float64(bytes)/(1<<30))))
@@ -79,7 +82,9 @@ func memorySettings(in *Input, r *result) {
 		r.notApplicable("the container has no memory limit")
 		return
 	}
-	m, percent := memoryModels[in.Engine], int64(in.Policy.GetCachePercent())
+
+	m := memoryModels[in.Engine]
+	percent := int64(in.Policy.GetCachePercent())
 	_, read := in.Settings[m.cache]
 	if !read || in.Engine != state.Redis { // INFO has all that matters of Redis
 		r.needs(catalog.Settings)
@@ -90,6 +95,7 @@ func memorySettings(in *Input, r *result) {
 		}
 		return
 	}
+
 	cache := in.cacheBytes(m.cache)
 	r.describe(in.settingsRemedy()+", or raise the limit", "%s is %s, and the container's limit is %s",
 		m.cache, size(cache), size(in.MemoryLimit))

@@ -31,7 +31,8 @@ func invalidIndexes(in *Input, r *result) {
 			var remedy string
 			switch leftover := reindexLeftover.MatchString(x.Name); {
 			case t.BuildingIndex:
-				r.add(IndexName(t, x), "inspect again when the build has ended", "is invalid, and may still be being built").Tentative = true
+				r.add(IndexName(t, x), "inspect again when the build has ended",
+					"is invalid, and may still be being built").Tentative = true
 				continue
 			case t.Partitioned:
 				remedy = "create the index on each partition that lacks it, and attach those with ALTER INDEX ... ATTACH PARTITION"

@@ -69,6 +69,7 @@ func (in *Input) set(name, value string) string {
 	case in.Engine == state.MongoDB:
 		return inFile
 	}
+
 	if bareValue.MatchString(value) {
 		literal = value
 	} else if bytes, ok := parseSize(in.inServerForm(name, value)); ok && name != "tidb_server_memory_limit" {

@@ -18,8 +18,9 @@ import (
 
 const (
 	// A result lists at most maxItems. The lists that the controller intersects have to be longer.
-	maxItems, maxUnused = 100, 1000
-	maxText             = 1024
+	maxItems  = 100
+	maxUnused = 1000
+	maxText   = 1024
 )
 
 // Judge returns the result of every rule that applies to the engine, in the order of the table.
@@ -44,7 +45,8 @@ func (x *rule) apply(in *Input) *agentpb.CheckResult {
 	slices.SortStableFunc(r.Items, func(a, b *agentpb.CheckItem) int { return cmp.Compare(a.Object, b.Object) })
 	r.Conclude(in.Policy.GetExemptions())
 	if r.gap != nil && r.Result == agentpb.CheckUnknown {
-		r.Summary, r.Remedy = r.gap.Reason, r.gap.Remedy
+		r.Summary = r.gap.Reason
+		r.Remedy = r.gap.Remedy
 	} else if r.gap != nil {
 		r.Summary += "; " + r.gap.Reason
 	}
@@ -53,7 +55,8 @@ func (x *rule) apply(in *Input) *agentpb.CheckResult {
 		limit = maxUnused
 	}
 	r.Omitted = int32(max(0, len(r.Items)-limit))
-	r.Items, r.Exempt = slices.Clone(r.Items[:min(len(r.Items), limit)]), slices.Clone(r.Exempt[:min(len(r.Exempt), maxItems)])
+	r.Items = slices.Clone(r.Items[:min(len(r.Items), limit)])
+	r.Exempt = slices.Clone(r.Exempt[:min(len(r.Exempt), maxItems)])
 	return r.CheckResult
 }
 
@@ -66,11 +69,15 @@ type result struct {
 
 // describe says what was examined, and how to pass in general.
 func (r *result) describe(remedy, format string, args ...any) {
-	r.Summary, r.Remedy = fmt.Sprintf(format, args...), remedy
+	r.Summary = fmt.Sprintf(format, args...)
+	r.Remedy = remedy
 }
 
 func (r *result) notApplicable(why string) {
-	r.Result, r.Summary, r.Remedy, r.Incomplete = agentpb.CheckNotApplicable, why, "", false
+	r.Result = agentpb.CheckNotApplicable
+	r.Summary = why
+	r.Remedy = ""
+	r.Incomplete = false
 }
 
 // needs reports whether the parts are complete. Otherwise the rule cannot pass.
@@ -84,7 +91,10 @@ func (r *result) needs(parts ...catalog.Part) (complete bool) {
 	return true
 }
 
-func (r *result) lacks(gap catalog.Gap) { r.gap, r.Incomplete = cmp.Or(r.gap, &gap), true }
+func (r *result) lacks(gap catalog.Gap) {
+	r.gap = cmp.Or(r.gap, &gap)
+	r.Incomplete = true
+}
 
 // add records a violation.
 func (r *result) add(object, remedy, format string, args ...any) *agentpb.CheckItem {
@@ -100,7 +110,8 @@ func (r *result) add(object, remedy, format string, args ...any) *agentpb.CheckI
 func (r *result) addUnused(object, remedy, what string, since time.Time) {
 	idle := max(0, r.in.Now.Sub(since))
 	item := r.add(object, remedy, "%s in the %s observed", what, period(idle))
-	item.Idle, item.Tentative = durationpb.New(idle), idle < r.in.Policy.GetUnusedAfter().AsDuration()
+	item.Idle = durationpb.New(idle)
+	item.Tentative = idle < r.in.Policy.GetUnusedAfter().AsDuration()
 }
 
 func clean(text string) string { return state.Truncate(strings.ToValidUTF8(text, "?"), maxText, "…") }

@@ -26,7 +26,12 @@ var now = time.Unix(2e9, 0)
 func input(engine state.Engine, settings ...string) *Input {
 	in := &Input{
 		Now: now, OwnUser: "mooring", Policy: WithDefaults(&agentpb.InspectionPolicy{}), MemoryLimit: 1 << 30,
-		Facts:  &catalog.Facts{Engine: engine, Version: "8.0.36", Settings: map[string]catalog.Setting{}, Gaps: map[catalog.Part]catalog.Gap{}},
+		Facts: &catalog.Facts{
+			Engine:   engine,
+			Version:  "8.0.36",
+			Settings: map[string]catalog.Setting{},
+			Gaps:     map[catalog.Part]catalog.Gap{},
+		},
 		Access: &Access{Since: now.Add(-40 * day)}, Workload: &Workload{Since: now.Add(-time.Hour)},
 	}
 	for i := 0; i < len(settings); i += 2 {
@@ -60,13 +65,15 @@ func TestNothingPassesWithoutFacts(t *testing.T) {
 	for _, engine := range all {
 		in := input(engine)
 		in.Version = ""
-		in.Access.Since, in.Workload.Unread = time.Time{}, &catalog.Gap{Reason: "unread", Remedy: "grant it"}
+		in.Access.Since = time.Time{}
+		in.Workload.Unread = &catalog.Gap{Reason: "unread", Remedy: "grant it"}
 		for _, part := range []catalog.Part{
 			catalog.Settings, catalog.Sessions, catalog.Accounts, catalog.Passwords, catalog.Allowlist, catalog.Tables, catalog.Archiving,
 			catalog.Slots, catalog.Prepared,
 		} {
 			in.Gaps[part] = *in.Workload.Unread
 		}
+
 		for _, c := range Judge(in) {
 			assert.Contains(t, []string{agentpb.CheckUnknown, agentpb.CheckNotApplicable}, c.Result, "%s of %s", c.Name, engine)
 			assert.Equal(t, c.Result == agentpb.CheckUnknown, c.Remedy != "", "%s of %s", c.Name, engine)
@@ -99,7 +106,9 @@ func TestRequirementsFollowGradeAndTopology(t *testing.T) {
 }
 
 func TestSpellingsOfOneValueAreEqual(t *testing.T) {
-	for _, pair := range [][2]string{{"1GB", "1024MB"}, {"1073741824", "1g"}, {"ON", "1"}, {"5min", "300s"}, {"10.000000", "10"}, {"A,b", "B, a"}} {
+	for _, pair := range [][2]string{
+		{"1GB", "1024MB"}, {"1073741824", "1g"}, {"ON", "1"}, {"5min", "300s"}, {"10.000000", "10"}, {"A,b", "B, a"},
+	} {
 		assert.Equal(t, canonical(pair[0]), canonical(pair[1]))
 	}
 	assert.NotEqual(t, canonical("5min"), canonical("5MB"))
@@ -113,7 +122,8 @@ func TestSpellingsOfOneValueAreEqual(t *testing.T) {
 func TestExemptionsKeepTheirReason(t *testing.T) {
 	in := input(state.MySQL)
 	in.Tables = []*catalog.Table{
-		{Name: catalog.Name{Schema: "shop", Table: "log_[1]"}, Keyless: true}, {Name: catalog.Name{Schema: "shop", Table: "t"}, Keyless: true},
+		{Name: catalog.Name{Schema: "shop", Table: "log_[1]"}, Keyless: true},
+		{Name: catalog.Name{Schema: "shop", Table: "t"}, Keyless: true},
 	}
 	in.Policy.Exemptions = []*agentpb.CheckExemption{{Check: "primary-keys", Object: "*.log_[*]", Reason: "append only"}, {Check: "views"}}
 	c := judged(t, in, "primary-keys")
@@ -127,7 +137,8 @@ func TestExemptionsKeepTheirReason(t *testing.T) {
 }
 
 func TestOnlyApplicationsAreSuperuserLogins(t *testing.T) {
-	remote, local := netip.MustParseAddr("10.1.2.3"), netip.MustParseAddr("127.0.0.1")
+	remote := netip.MustParseAddr("10.1.2.3")
+	local := netip.MustParseAddr("127.0.0.1")
 	for name, c := range map[string]struct {
 		Login
 		failed bool
@@ -161,7 +172,8 @@ func TestUnusedNeedsTheWholePeriod(t *testing.T) {
 	require.Equal(t, []string{"failed", "no login in the 40d observed"}, []string{c.Result, c.Items[0].Evidence})
 	in.Access.Listed = map[string]time.Time{"old": now.Add(-3 * day)}
 	require.Equal(t, agentpb.CheckUnknown, judged(t, in, "unused-accounts").Result, "it was created three days ago")
-	in.Access.Listed, in.Access.Since = nil, time.Time{}
+	in.Access.Listed = nil
+	in.Access.Since = time.Time{}
 	require.Contains(t, judged(t, in, "unused-accounts").Remedy, "tlsText")
 	in.Access.Logins = []Login{{User: "old", Last: now.Add(-29 * day)}}
 	require.Equal(t, agentpb.CheckPassed, judged(t, in, "unused-accounts").Result)
@@ -236,7 +248,8 @@ func TestSemiSyncUsesThePluginThatTheServerCanLoad(t *testing.T) {
 		{state.MariaDB, "11.4.2", oldSemiSync, "SET GLOBAL rpl_semi_sync_master_enabled = ON;"},
 	} {
 		in := input(c.engine, c.loaded, "OFF")
-		in.Version, in.Grade = c.version, state.GradeImportant
+		in.Version = c.version
+		in.Grade = state.GradeImportant
 		items := judged(t, in, "replication-safety").Items
 		require.Len(t, items, 1, "%+v", c)
 		assert.Equal(t, c.remedy, items[0].Remedy)
@@ -260,9 +273,13 @@ func TestExpectedSettingsUseTheSyntaxOfTheServer(t *testing.T) {
 		{state.Redis, "databases", "16", "4", "set databases to '4'" + inFile},
 		{state.TiDB, "tidb_gc_life_time", "24h0m0s", "24h", ""},
 		{state.TiDB, "tidb_gc_life_time", "10m0s", "30m", "SET GLOBAL tidb_gc_life_time = '30m';"},
-		{state.PostgreSQL, "shared_preload_libraries", "", "pgaudit,auto_explain", "set shared_preload_libraries to 'pgaudit,auto_explain'" + inFile},
+		{
+			state.PostgreSQL, "shared_preload_libraries", "", "pgaudit,auto_explain",
+			"set shared_preload_libraries to 'pgaudit,auto_explain'" + inFile,
+		},
 	} {
-		in, remedy := input(c.engine, c.name, c.value), ""
+		in := input(c.engine, c.name, c.value)
+		remedy := ""
 		in.Policy.ExpectedSettings = map[string]string{c.name: c.expected}
 		for _, item := range judged(t, in, "expected-settings").Items {
 			remedy += item.Remedy

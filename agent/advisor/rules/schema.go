@@ -43,7 +43,8 @@ func primaryKeys(in *Input, r *result) {
 }
 
 func staleStatistics(in *Input, r *result) {
-	r.describe("analyze the table, and check why the server does not do that by itself", "checked %s", units.Counted(len(in.Tables), "table"))
+	r.describe("analyze the table, and check why the server does not do that by itself", "checked %s",
+		units.Counted(len(in.Tables), "table"))
 	for _, t := range in.Tables {
 		if !t.StaleStatistics() {
 			continue
@@ -57,14 +58,18 @@ func staleStatistics(in *Input, r *result) {
 }
 
 func databaseSize(in *Input, r *result) {
-	limit, sizes, largest := in.Policy.GetDatabaseBytes(), map[string]int64{}, int64(0)
+	limit := in.Policy.GetDatabaseBytes()
+	sizes := map[string]int64{}
+	largest := int64(0)
 	if limit == 0 {
 		r.notApplicable(noLimits)
 		return
 	}
+
 	for _, t := range in.Tables {
 		sizes[cmp.Or(t.Database, t.Schema)] += t.DataBytes
 	}
+
 	for name, bytes := range sizes {
 		largest = max(largest, bytes)
 		if bytes > limit {
@@ -75,11 +80,13 @@ func databaseSize(in *Input, r *result) {
 }
 
 func tableSize(in *Input, r *result) {
-	maxBytes, maxRows := in.Policy.GetTableBytes(), in.Policy.GetTableRows()
+	maxBytes := in.Policy.GetTableBytes()
+	maxRows := in.Policy.GetTableRows()
 	if maxBytes == 0 {
 		r.notApplicable(noLimits)
 		return
 	}
+
 	r.describe("archive old rows, or partition the table", "checked %s against %s and %d rows",
 		units.Counted(len(in.Tables), "table"), size(maxBytes), maxRows)
 	for _, t := range in.Tables {
@@ -90,24 +97,31 @@ func tableSize(in *Input, r *result) {
 }
 
 func schemaCount(in *Input, r *result) {
-	limit, seen, counts, most := int(in.Policy.GetSchemas()), map[[2]string]bool{}, map[string]int{}, 0
+	limit := int(in.Policy.GetSchemas())
+	seen := map[[2]string]bool{}
+	counts := map[string]int{}
+	most := 0
 	if limit == 0 {
 		r.notApplicable(noLimits)
 		return
 	}
+
 	for _, t := range in.Tables {
 		if key := [2]string{t.Database, t.Schema}; !seen[key] {
 			seen[key] = true
 			counts[t.Database]++
 		}
 	}
+
 	for database, n := range counts {
 		most = max(most, n)
 		if n > limit {
 			r.add(cmp.Or(database, "server"), "", "has tables in %d schemas", n)
 		}
 	}
-	r.describe("drop schemas, or move them to another database", "found %s with tables, and the limit is %d", units.Counted(most, "schema"), limit)
+
+	r.describe("drop schemas, or move them to another database", "found %s with tables, and the limit is %d",
+		units.Counted(most, "schema"), limit)
 }
 
 func forbid(feature catalog.Feature, noun string) func(*Input, *result) {

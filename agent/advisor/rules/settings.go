@@ -127,7 +127,14 @@ var replicationSafety = []requirement{
 		engines: postgres, from: state.GradeImportant, setting: "synchronous_commit", want: "on", unsafe: []string{"off", "local"},
 		risk: losesAtFailover,
 	},
-	{engines: mysqlLike, setting: "read_only", want: "ON", unsafe: []string{"off"}, when: isReplica, risk: "clients can write to a replica"},
+	{
+		engines: mysqlLike,
+		setting: "read_only",
+		want:    "ON",
+		unsafe:  []string{"off"},
+		when:    isReplica,
+		risk:    "clients can write to a replica",
+	},
 	{engines: mysqlLike, setting: "slave_skip_errors", want: "OFF", risk: "a replica silently departs from its source"},
 	{engines: mysqlLike, setting: "slave_exec_mode", want: "STRICT", risk: "a replica silently departs from its source"},
 	{
@@ -165,7 +172,10 @@ var replicationSafety = []requirement{
 	},
 }
 
-const semiSync, oldSemiSync = "rpl_semi_sync_source_enabled", "rpl_semi_sync_master_enabled"
+const (
+	semiSync    = "rpl_semi_sync_source_enabled"
+	oldSemiSync = "rpl_semi_sync_master_enabled"
+)
 
 // semiSyncPlugins has the statements without which MySQL lacks these settings.
 var semiSyncPlugins = map[string]string{
@@ -191,16 +201,20 @@ func semiSyncThrough(setting string) requirement {
 
 func enforce(requirements []requirement) func(*Input, *result) {
 	return func(in *Input, r *result) {
-		grade, checked, failed := cmp.Or(in.Grade, state.GradeNormal), map[string]bool{}, map[string]bool{}
+		grade := cmp.Or(in.Grade, state.GradeNormal)
+		checked := map[string]bool{}
+		failed := map[string]bool{}
 		for _, q := range requirements {
 			if !q.applies(in, grade) || failed[q.setting] {
 				continue
 			}
+
 			q.checkOverrides(in, r)
 			s, read := in.Settings[q.setting]
 			if read {
 				checked[q.setting] = true
 			}
+
 			switch {
 			case q.or != nil && q.or(in), !read && in.FromFiles:
 			case !read && in.Engine == state.PostgreSQL:
@@ -220,6 +234,7 @@ func enforce(requirements []requirement) func(*Input, *result) {
 				r.add(q.setting, cmp.Or(q.remedy, in.set(q.setting, q.want)), "is %s: %s", shown(s.Value), q.risk)
 			}
 		}
+
 		r.describe(in.settingsRemedy(), "checked for grade %s: %s", grade, strings.Join(slices.Sorted(maps.Keys(checked)), ", "))
 		if len(checked)+len(r.Items) == 0 && !r.Incomplete {
 			r.notApplicable(fmt.Sprintf("grade %s requires no setting of this server", grade))
@@ -232,12 +247,16 @@ func (q *requirement) checkOverrides(in *Input, r *result) {
 		if o.Name != q.setting || !slices.ContainsFunc(q.unsafe, func(v string) bool { return canonical(v) == canonical(o.Value) }) {
 			continue
 		}
-		object, target := o.Name, "ROLE ALL"
+
+		object := o.Name
+		target := "ROLE ALL"
 		if o.Role != "" {
-			object, target = object+agentpb.ForRole+o.Role, "ROLE "+in.identifier(o.Role)
+			object = object + agentpb.ForRole + o.Role
+			target = "ROLE " + in.identifier(o.Role)
 		}
 		if o.Database != "" {
-			object, target = object+agentpb.InDatabase+o.Database, target+" IN DATABASE "+in.identifier(o.Database)
+			object = object + agentpb.InDatabase + o.Database
+			target = target + " IN DATABASE " + in.identifier(o.Database)
 		}
 		r.add(object, fmt.Sprintf("ALTER %s RESET %s;", target, o.Name), "is %s: %s", o.Value, q.risk)
 	}
@@ -251,19 +270,23 @@ func (q *requirement) applies(in *Input, grade state.Grade) bool {
 func shown(value string) string { return cmp.Or(value, "empty") }
 
 func expectedSettings(in *Input, r *result) {
-	expected, version := in.Policy.GetExpectedSettings(), in.Policy.GetExpectedVersion()
+	expected := in.Policy.GetExpectedSettings()
+	version := in.Policy.GetExpectedVersion()
 	if len(expected) == 0 && version == "" {
 		r.notApplicable("the policy expects no setting and no version")
 		return
 	}
+
 	r.describe(in.settingsRemedy(), "compared %s, in version %s", units.Counted(len(expected), "setting"), in.Version)
 	if version != "" && in.Version != "" && !strings.HasPrefix(in.Version+".", version+".") {
 		r.add("version", "change the server's image", "is %s, and the policy expects %s", in.Version, version)
 	}
+
 	names := map[string]string{}
 	for name := range in.Settings {
 		names[strings.ToLower(name)] = name
 	}
+
 	for _, given := range slices.Sorted(maps.Keys(expected)) {
 		switch name, read := names[strings.ToLower(given)]; {
 		case !read && !r.Incomplete:

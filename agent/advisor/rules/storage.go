@@ -106,7 +106,8 @@ func vacuum(in *Input, r *result) {
 		live := max(0, t.Rows)
 		switch {
 		case t.XIDAge > maxXIDAge:
-			evidence = append(evidence, fmt.Sprintf("has rows that are not frozen after %d transactions; writes stop at about %d", t.XIDAge, 2*maxXIDAge))
+			evidence = append(evidence,
+				fmt.Sprintf("has rows that are not frozen after %d transactions; writes stop at about %d", t.XIDAge, 2*maxXIDAge))
 			statements = append(statements, "VACUUM (FREEZE) "+table+";")
 		case t.DeadRows >= minRows && t.DeadRows > live:
 			share := float64(t.DeadRows) / float64(t.DeadRows+live)

@@ -43,6 +43,7 @@ func (in *Input) accountEntries() (all []entry) {
 		if !a.CanLogin || a.Name == in.OwnUser || matchesAny(builtIn, a.Name) || in.isOperators(a.Name) {
 			continue
 		}
+
 		remedy := "ALTER USER " + in.account(a) + " ACCOUNT LOCK;"
 		switch in.Engine {
 		case state.PostgreSQL:
@@ -67,11 +68,13 @@ func (in *Input) allowlistEntries() (all []entry) {
 			all = append(all, entry{"expected user " + user, remedy, func(l Login) bool { return l.User == user }})
 		}
 	}
+
 	for _, n := range in.ExpectedNetworks {
 		if !n.Contains(loopback4) && !n.Contains(netip.IPv6Loopback()) {
 			all = append(all, entry{"expected network " + n.String(), remedy, func(l Login) bool { return inside(n, l) }})
 		}
 	}
+
 	for _, rule := range in.Allowlist {
 		// Packages ship rules for loopback, and operators rules for all addresses.
 		n, ok := catalog.ParseNetwork(rule.Address)
@@ -117,6 +120,7 @@ func unusedEntries(in *Input, r *result, entries []entry) {
 				last = l.Last
 			}
 		}
+
 		switch {
 		case in.Now.Sub(last) < in.Policy.GetUnusedAfter().AsDuration():
 		case in.Access.Since.IsZero():

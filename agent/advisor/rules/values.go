@@ -50,6 +50,7 @@ func canonical(text string) string {
 	if number, ok := switches[text]; ok {
 		return number
 	}
+
 	words := strings.Split(strings.ReplaceAll(text, ", ", ","), ",")
 	slices.Sort(words)
 	return strings.Join(words, ",")

@@ -51,16 +51,19 @@ func (in *Input) tokens(text string) sqlshape.Tokens {
 
 func fullScans(in *Input, r *result) {
 	limit := in.Policy.GetScanRows()
-	measured(in, r, "see the index advice of `kubectl mooring query-plan POD DIGEST`", "scans of tables above "+units.Counted(int(limit), "row"))
+	measured(in, r, "see the index advice of `kubectl mooring query-plan POD DIGEST`",
+		"scans of tables above "+units.Counted(int(limit), "row"))
 	large := map[string][]*catalog.Table{}
 	for _, t := range in.Tables {
 		if name := strings.ToLower(t.Table); t.Rows > limit {
 			large[name] = append(large[name], t)
 		}
 	}
+
 	if len(large) > 0 {
 		needsTexts(in, r)
 	}
+
 	for _, s := range in.Workload.Statements {
 		if t := scanned(s, large); t != nil {
 			r.add(s.Digest, "", "scans %s, with about %d rows, in %s of %v each",
@@ -79,7 +82,8 @@ func couldScan(s Statement, t *catalog.Table) bool { return s.Mean >= time.Durat
 func scanned(s Statement, large map[string][]*catalog.Table) *catalog.Table {
 	for n := range s.Plan.GetRoot().All() {
 		for _, t := range large[strings.ToLower(n.GetTable())] {
-			same := slices.Contains([]string{"", t.Schema}, n.GetSchema()) && slices.Contains([]string{"", s.Plan.GetDatabase()}, t.Database)
+			same := slices.Contains([]string{"", t.Schema}, n.GetSchema()) &&
+				slices.Contains([]string{"", s.Plan.GetDatabase()}, t.Database)
 			if n.GetAccess() == agentpb.AccessFull && same && couldScan(s, t) {
 				return t
 			}
@@ -100,6 +104,7 @@ func (in *Input) mayScan(s Statement, large map[string][]*catalog.Table) bool {
 	if !in.tokens(s.Text).Contains("select", "update", "delete") {
 		return false
 	}
+
 	return slices.ContainsFunc(in.tablesOf(s.Text), func(u sqltext.TableUse) bool {
 		if !strings.HasSuffix(u.Name, "?") {
 			return scans(strings.ToLower(u.Name))

@@ -34,6 +34,7 @@ func TestProtocolIsCompatibleWithReleases(t *testing.T) {
 	if *update {
 		require.NoError(t, os.WriteFile(file, []byte(strings.Join(now, "\n")+"\n"), 0o644))
 	}
+
 	b, err := os.ReadFile(file)
 	require.NoError(t, err)
 	promised := strings.Split(strings.TrimSpace(string(b)), "\n")
@@ -48,20 +49,30 @@ func TestProtocolBreaksAreDetected(t *testing.T) {
 		change func(*descriptorpb.FileDescriptorProto)
 		gone   string
 	}{
-		"a field has another number": {func(f *descriptorpb.FileDescriptorProto) { field(f, "uid").Number = proto.Int32(999) }, "ApplyRequest.uid = 1 "},
+		"a field has another number": {
+			func(f *descriptorpb.FileDescriptorProto) { field(f, "uid").Number = proto.Int32(999) }, "ApplyRequest.uid = 1 ",
+		},
 		"a field has another type": {func(f *descriptorpb.FileDescriptorProto) {
 			field(f, "uid").Type = descriptorpb.FieldDescriptorProto_TYPE_BYTES.Enum()
 		}, "ApplyRequest.uid = 1 "},
-		"a field has another name": {func(f *descriptorpb.FileDescriptorProto) { field(f, "uid").Name = proto.String("id") }, "ApplyRequest.uid = 1 "},
+		"a field has another name": {
+			func(f *descriptorpb.FileDescriptorProto) { field(f, "uid").Name = proto.String("id") }, "ApplyRequest.uid = 1 ",
+		},
 		"a field is a list now": {func(f *descriptorpb.FileDescriptorProto) {
 			field(f, "uid").Label = descriptorpb.FieldDescriptorProto_LABEL_REPEATED.Enum()
 		}, "ApplyRequest.uid = 1 "},
-		"a field has joined others of which one is set": {func(f *descriptorpb.FileDescriptorProto) { field(f, "instance").OneofIndex = proto.Int32(0) }, "ApplyRequest.instance = 2 "},
+		"a field has joined others of which one is set": {
+			func(f *descriptorpb.FileDescriptorProto) { field(f, "instance").OneofIndex = proto.Int32(0) }, "ApplyRequest.instance = 2 ",
+		},
 		"a method is gone": {func(f *descriptorpb.FileDescriptorProto) { f.Service[0].Method = f.Service[0].Method[1:] }, "Agent.Apply("},
-		"a method streams": {func(f *descriptorpb.FileDescriptorProto) { f.Service[0].Method[0].ServerStreaming = proto.Bool(true) }, "Agent.Apply("},
+		"a method streams": {
+			func(f *descriptorpb.FileDescriptorProto) { f.Service[0].Method[0].ServerStreaming = proto.Bool(true) }, "Agent.Apply(",
+		},
 		"a field is new": {func(f *descriptorpb.FileDescriptorProto) {
 			more := proto.Clone(field(f, "uid")).(*descriptorpb.FieldDescriptorProto)
-			more.Name, more.JsonName, more.Number = proto.String("more"), proto.String("more"), proto.Int32(999)
+			more.Name = proto.String("more")
+			more.JsonName = proto.String("more")
+			more.Number = proto.Int32(999)
 			f.MessageType[0].Field = append(f.MessageType[0].Field, more)
 		}, ""},
 	} {
@@ -76,6 +87,7 @@ func TestProtocolBreaksAreDetected(t *testing.T) {
 				require.Empty(t, gone)
 				return
 			}
+
 			require.Len(t, gone, 1)
 			require.Contains(t, gone[0], tt.gone)
 		})
@@ -99,7 +111,8 @@ func contract(f protoreflect.FileDescriptor) []string {
 		methods := f.Services().Get(i).Methods()
 		for j := range methods.Len() {
 			m := methods.Get(j)
-			lines = append(lines, fmt.Sprintf("%s(%s%s) %s%s", m.FullName(), stream(m.IsStreamingClient()), m.Input().FullName(), stream(m.IsStreamingServer()), m.Output().FullName()))
+			lines = append(lines, fmt.Sprintf("%s(%s%s) %s%s", m.FullName(), stream(m.IsStreamingClient()), m.Input().FullName(),
+				stream(m.IsStreamingServer()), m.Output().FullName()))
 		}
 	}
 	return lines
@@ -128,11 +141,13 @@ func fields(all protoreflect.MessageDescriptors) (lines []string) {
 			if f.Cardinality() == protoreflect.Repeated {
 				line += ", repeated"
 			}
+
 			if o := f.ContainingOneof(); o != nil && !o.IsSynthetic() {
 				line += ", one of " + string(o.Name())
 			}
 			lines = append(lines, line)
 		}
+
 		lines = append(lines, fields(m.Messages())...)
 		lines = append(lines, values(m.Enums())...)
 	}

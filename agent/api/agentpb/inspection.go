@@ -42,26 +42,33 @@ func (c *CheckResult) Conclude(exemptions []*CheckExemption) {
 	failed := false
 	for _, item := range c.Items {
 		if e := exemptionOf(exemptions, c.Name, item.Object); e != nil {
-			item.Reason, item.Remedy = e.Reason, ""
+			item.Reason = e.Reason
+			item.Remedy = ""
 			c.Exempt = append(c.Exempt, item)
 			continue
 		}
-		kept, failed = append(kept, item), failed || !item.Tentative
+		kept = append(kept, item)
+		failed = failed || !item.Tentative
 	}
+
 	c.Items = kept
 	open := len(kept) > 0 || c.Incomplete
 	if e := exemptionOf(exemptions, c.Name, ""); e != nil && c.Incomplete {
-		c.Exempt, open = append(c.Exempt, &CheckItem{Object: "*", Reason: e.Reason}), false
+		c.Exempt = append(c.Exempt, &CheckItem{Object: "*", Reason: e.Reason})
+		open = false
 	}
+
 	switch {
 	case failed:
 		c.Result = CheckFailed
 	case open:
 		c.Result = CheckUnknown
 	case len(c.Exempt) > 0:
-		c.Result, c.Remedy = CheckExempt, ""
+		c.Result = CheckExempt
+		c.Remedy = ""
 	default:
-		c.Result, c.Remedy = CheckPassed, ""
+		c.Result = CheckPassed
+		c.Remedy = ""
 	}
 }
 

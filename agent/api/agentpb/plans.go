@@ -73,6 +73,7 @@ func (p *ExecutionPlan) Summary(other *ExecutionPlan) string {
 	for n := range other.GetRoot().All() {
 		shared[n.Title()] = 1
 	}
+
 	nodes := slices.DeleteFunc(slices.Collect(p.GetRoot().All()), func(n *PlanNode) bool {
 		return n.GetAccess() == "" && (other == nil || shared[n.Title()] > 0 || !n.Costly())
 	})
@@ -83,6 +84,7 @@ func (p *ExecutionPlan) Summary(other *ExecutionPlan) string {
 	for _, n := range nodes[:min(len(nodes), listed)] {
 		titles = append(titles, n.Title())
 	}
+
 	if len(nodes) > listed {
 		titles = append(titles, fmt.Sprintf("and %d more", len(nodes)-listed))
 	}

@@ -17,6 +17,7 @@ func (a *Active) Failure() string {
 	if len(reasons) == 0 && a.GetStopped() == "" {
 		return ""
 	}
+
 	reasons = append(reasons, a.GetStopped(), a.GetNote())
 	reasons = slices.DeleteFunc(reasons, func(r string) bool { return r == "" })
 	return strings.ReplaceAll(strings.Join(reasons, "; "), "\n", "; ")

@@ -74,7 +74,10 @@ func CheckSearch(f *RecordFilter, groupBy []string) error {
 }
 
 // These are the limits of a DiagnosticQuery, which also hold for the web UI and the node's socket.
-const maxFilterItems, maxFilterValue = 16, 256
+const (
+	maxFilterItems = 16
+	maxFilterValue = 256
+)
 
 func (f *RecordFilter) isSmall() bool {
 	if len(f.GetKinds()) > maxFilterItems || len(f.GetTags()) > maxFilterItems {
@@ -93,7 +96,9 @@ func (f *RecordFilter) isSmall() bool {
 func ParseClient(text string) (network netip.Prefix, port uint16, ok bool) {
 	address, err := netip.ParseAddr(text)
 	if withPort, portErr := netip.ParseAddrPort(text); portErr == nil {
-		address, port, err = withPort.Addr(), withPort.Port(), nil
+		address = withPort.Addr()
+		port = withPort.Port()
+		err = nil
 	}
 
 	address = address.Unmap()

@@ -99,7 +99,8 @@ func (r *LoadRule) describe() string {
 	case Processor:
 		what = fmt.Sprintf("consume %s CPUs in cgroup %s", thousandths(r.Millicores), paths(r.Groups))
 	case Memory:
-		what = fmt.Sprintf("allocate memory in cgroup %s up to %s of its limit, leaving at least %s free", paths(r.Groups), percent(r.PPM), units.RoundedBytes(r.FreeBytes, 2))
+		what = fmt.Sprintf("allocate memory in cgroup %s up to %s of its limit, leaving at least %s free", paths(r.Groups), percent(r.PPM),
+			units.RoundedBytes(r.FreeBytes, 2))
 	case Reads:
 		what = fmt.Sprintf("block file opens and reads by the instance of process %d on device %d:%d", r.PID, r.Major, r.Minor)
 	case Opens:
@@ -133,6 +134,7 @@ func (r *LoadRule) describe() string {
 	default:
 		what = fmt.Sprintf("fill the file system on device %d:%d, leaving %s free", r.Major, r.Minor, units.RoundedBytes(r.FreeBytes, 2))
 	}
+
 	if r.Before > 0 {
 		what += fmt.Sprintf(" (%s free now)", units.RoundedBytes(r.Before, 2))
 	}
@@ -162,6 +164,7 @@ func (r *LoadRule) check() error {
 	if charged := r.Resource == Processor || r.Resource == Memory; charged != (len(r.Groups) > 0) {
 		return fmt.Errorf("load on %s with %d cgroups", r.Resource, len(r.Groups))
 	}
+
 	for _, g := range r.Groups {
 		if !strings.HasPrefix(g.Path, "/") {
 			return fmt.Errorf("path %q is not absolute", g.Path)
@@ -173,6 +176,7 @@ func (r *LoadRule) check() error {
 	if r.Resource == Port && !r.Address.IsValid() {
 		return errors.New("port load has no address")
 	}
+
 	if r.Resource == Lock && (r.Schema == "" || r.Table == "") {
 		return fmt.Errorf("lock on table %q of schema %q", r.Table, r.Schema)
 	}

@@ -105,7 +105,9 @@ func (r *NetRule) hides(o *NetRule) bool {
 	case r.SpoiltPPM > 0 && o.Statement != "":
 		return true // a corrupted statement no longer matches by text
 	}
-	dropsIngress, dropsEgress := r.LossPPM == 1_000_000, r.Sent == Drop && r.SentPPM == 1_000_000
+
+	dropsIngress := r.LossPPM == 1_000_000
+	dropsEgress := r.Sent == Drop && r.SentPPM == 1_000_000
 	// Total egress loss drops resets. Total loss in either direction prevents connection refusals and
 	// DNS responses.
 	return dropsEgress && o.Sent == Reset || (dropsIngress || dropsEgress) && (o.Sent == Refuse || r.matchesDNS(o))

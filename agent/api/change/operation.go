@@ -63,6 +63,7 @@ func (op *Operation) Validate() error {
 	if len(op.Changes) == 0 {
 		return errors.New("operation has no changes")
 	}
+
 	for i, c := range op.Changes {
 		if err := c.check(); err != nil {
 			return fmt.Errorf("change %d: %w", i, err)
@@ -78,6 +79,7 @@ func (op *Operation) Clone() (*Operation, []byte, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+
 	c, err := Decode(b)
 	if err != nil {
 		return nil, nil, err

@@ -25,6 +25,7 @@ func (c *Change) FindPlace(others []Change) bool {
 	default:
 		return true
 	}
+
 	for *place = first; *place < first+Places; *place++ {
 		if !slices.ContainsFunc(others, func(o Change) bool { return o.Target() == c.Target() }) {
 			return true

@@ -21,7 +21,8 @@ func TestFileRulesDoNotOverlap(t *testing.T) {
 		"new descriptors, by two rules": {IORule{Descriptors: true}, IORule{Descriptors: true}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, b := Change{Class: IO, IO: &tt.a}, Change{Class: IO, IO: &tt.b}
+			a := Change{Class: IO, IO: &tt.a}
+			b := Change{Class: IO, IO: &tt.b}
 			require.Equal(t, tt.meet, a.Meets(b))
 			require.Equal(t, tt.meet, b.Meets(a))
 		})
@@ -32,13 +33,16 @@ func TestFreeSlotIsFound(t *testing.T) {
 	files := func(path string) Change { return Change{Class: IO, IO: &IORule{CgroupID: 1, Path: path}} }
 	var held []Change
 	for n := range Places {
-		all, some := files(""), files("/data")
+		all := files("")
+		some := files("/data")
 		require.True(t, all.FindPlace(held))
 		require.True(t, some.FindPlace(held))
 		require.Equal(t, []int{n, Places + n}, []int{some.IO.Place, all.IO.Place}, "what is for a path is asked first")
 		held = append(held, all, some)
 	}
-	none, elsewhere := files(""), Change{Class: IO, IO: &IORule{CgroupID: 2}}
+
+	none := files("")
+	elsewhere := Change{Class: IO, IO: &IORule{CgroupID: 2}}
 	require.False(t, none.FindPlace(held))
 	require.True(t, elsewhere.FindPlace(held))
 	limit := Change{Class: File, File: &FileChange{Path: "/cpu.max"}}

@@ -24,6 +24,7 @@ func (c Change) Describe(boot time.Time) string {
 	if err := c.check(); err != nil {
 		return "invalid change: " + err.Error()
 	}
+
 	until := func(deadline time.Duration) string {
 		if boot.IsZero() {
 			return ""
@@ -79,6 +80,7 @@ func (r *NetRule) describe() string {
 		}
 		effects = append(effects, e)
 	}
+
 	for _, share := range []struct {
 		verb string
 		ppm  uint32
@@ -90,6 +92,7 @@ func (r *NetRule) describe() string {
 	if r.BytesPerSecond != 0 {
 		effects = append(effects, fmt.Sprintf("limit ingress to %s per second", units.RoundedBytes(r.BytesPerSecond, 2)))
 	}
+
 	switch r.Sent {
 	case Drop:
 		effects = append(effects, fmt.Sprintf("drop %s of egress packets", percent(r.SentPPM)))
@@ -101,6 +104,7 @@ func (r *NetRule) describe() string {
 	if r.SpoiltPPM != 0 {
 		effects = append(effects, fmt.Sprintf("corrupt the text of %s of statements", percent(r.SpoiltPPM)))
 	}
+
 	if r.DNSCode != 0 {
 		effects = append(effects, fmt.Sprintf("fail DNS queries with response code %d", r.DNSCode))
 	}
@@ -125,6 +129,7 @@ func (r *NetRule) scope() string {
 	if r.Statement != "" {
 		out += fmt.Sprintf("; %s statement: %s", r.Protocol, strconv.QuoteToASCII(r.Statement))
 	}
+
 	var excluded []string
 	if len(r.Spared) > 0 {
 		excluded = append(excluded, "node and control plane addresses")
@@ -170,6 +175,7 @@ func (r *IORule) describe() string {
 		}
 		return fmt.Sprintf("corrupt one byte in %s of reads%s by %s%s", percent(r.PPM), files, r.cgroup(), r.where())
 	}
+
 	var ops []string
 	for _, o := range []struct {
 		is   bool
@@ -183,9 +189,11 @@ func (r *IORule) describe() string {
 			ops = append(ops, o.name)
 		}
 	}
+
 	if len(ops) == 0 {
 		ops = []string{"no operations"}
 	}
+
 	name := unix.ErrnoName(syscall.Errno(r.Errno))
 	if name == "" {
 		name = fmt.Sprintf("errno %d", r.Errno)
@@ -258,14 +266,29 @@ func (c Change) Target() string {
 
 // check validates the change's structure.
 func (c Change) check() error {
-	set := map[Class]bool{File: c.File != nil, Stall: c.Stall != nil, Net: c.Net != nil, IO: c.IO != nil, Clock: c.Clock != nil, Signal: c.Signal != nil, Process: c.Process != nil, Load: c.Load != nil, Command: c.Command != nil, Table: c.Table != nil, Service: c.Service != nil, Machine: c.Machine != nil}
+	set := map[Class]bool{
+		File:    c.File != nil,
+		Stall:   c.Stall != nil,
+		Net:     c.Net != nil,
+		IO:      c.IO != nil,
+		Clock:   c.Clock != nil,
+		Signal:  c.Signal != nil,
+		Process: c.Process != nil,
+		Load:    c.Load != nil,
+		Command: c.Command != nil,
+		Table:   c.Table != nil,
+		Service: c.Service != nil,
+		Machine: c.Machine != nil,
+	}
 	member := c.Class
 	if member == Freeze {
 		member = File
 	}
+
 	if _, known := set[member]; !known {
 		return fmt.Errorf("unknown class %q", c.Class)
 	}
+
 	for class, is := range set {
 		if is != (class == member) {
 			return fmt.Errorf("the data of the change does not match its class %q", c.Class)
@@ -274,6 +297,7 @@ func (c Change) check() error {
 	if member == File && !strings.HasPrefix(c.File.Path, "/") {
 		return fmt.Errorf("path %q is not absolute", c.File.Path)
 	}
+
 	switch c.Class {
 	case Stall:
 		return c.Stall.check()

@@ -6,37 +6,47 @@ import "k8s.io/apimachinery/pkg/util/intstr"
 func (in *GuardLimit) DeepCopyInto(out *GuardLimit) {
 	*out = *in
 	if in.MinRate != nil {
-		in, out := &in.MinRate, &out.MinRate
+		in := &in.MinRate
+		out := &out.MinRate
 		*out = new(intstr.IntOrString)
 		**out = **in
 	}
 	if in.MaxReplicationDelay != nil {
-		in, out := &in.MaxReplicationDelay, &out.MaxReplicationDelay
+		in := &in.MaxReplicationDelay
+		out := &out.MaxReplicationDelay
 		*out = new(Duration)
 		**out = **in
 	}
+
 	if in.MaxRoundTrip != nil {
-		in, out := &in.MaxRoundTrip, &out.MaxRoundTrip
+		in := &in.MaxRoundTrip
+		out := &out.MaxRoundTrip
 		*out = new(Duration)
 		**out = **in
 	}
 	if in.MaxRetransmissions != nil {
-		in, out := &in.MaxRetransmissions, &out.MaxRetransmissions
+		in := &in.MaxRetransmissions
+		out := &out.MaxRetransmissions
 		*out = new(int32)
 		**out = **in
 	}
+
 	if in.MaxResets != nil {
-		in, out := &in.MaxResets, &out.MaxResets
+		in := &in.MaxResets
+		out := &out.MaxResets
 		*out = new(int32)
 		**out = **in
 	}
 	if in.MaxFailedConnects != nil {
-		in, out := &in.MaxFailedConnects, &out.MaxFailedConnects
+		in := &in.MaxFailedConnects
+		out := &out.MaxFailedConnects
 		*out = new(int32)
 		**out = **in
 	}
+
 	if in.For != nil {
-		in, out := &in.For, &out.For
+		in := &in.For
+		out := &out.For
 		*out = new(Duration)
 		**out = **in
 	}
@@ -71,7 +81,8 @@ func (in *GuardStatus) DeepCopy() *GuardStatus {
 func (in *Soak) DeepCopyInto(out *Soak) {
 	*out = *in
 	if in.Limits != nil {
-		in, out := &in.Limits, &out.Limits
+		in := &in.Limits
+		out := &out.Limits
 		*out = make([]GuardLimit, len(*in))
 		for i := range *in {
 			(*in)[i].DeepCopyInto(&(*out)[i])

@@ -54,7 +54,6 @@ func fitLine(period []sample, cycle int) line {
 	}
 
 	fitted.rises = fitted.low > 0 && fitted.slope > margin
-
 	return fitted
 }
 
@@ -89,7 +88,6 @@ func splitAtSteps(all []sample) [][]sample {
 	jumps := largestJumps(all)
 	for steps := 1; steps <= min(maxSteps, len(all)/MinPoints); steps++ {
 		stepped := splitAt(all, jumps[:steps]...)
-
 		remaining := lineError(stepped)
 		if remaining < stepError*best {
 			parts = stepped
@@ -163,7 +161,6 @@ func medianSlope(parts [][]sample) line {
 // largestJumps returns the indexes of all samples but the first, by the size of the jump before them.
 func largestJumps(all []sample) []int {
 	values := withoutDrift(all)
-
 	indexes := make([]int, len(values)-1)
 	for i := range indexes {
 		indexes[i] = i + 1
@@ -179,7 +176,6 @@ func largestJumps(all []sample) []int {
 // deviation sums the distances of the samples from parallel lines, one through each part.
 func deviation(slope float64, parts [][]sample) float64 {
 	var sum float64
-
 	for _, part := range parts {
 		offsets := make([]float64, len(part))
 		for i, s := range part {

@@ -23,7 +23,8 @@ const (
 	maxJobSteps = 3
 	// A step can hold just the start or the end of a job, which is too little to show. Its statements then use at most
 	// usualGrowth times their usual CPU time, and it is throttled for less than briefThrottling of its length.
-	usualGrowth, briefThrottling = 1.25, 0.25
+	usualGrowth     = 1.25
+	briefThrottling = 0.25
 )
 
 // withoutBackgroundBursts returns the steps without the throttling that is no reason to reject or undo a resize.
@@ -114,12 +115,14 @@ func usualCPU(steps []measure.Measured) (_ cpuSplit, known bool) {
 	var inside, outside []float64
 	for i := range steps {
 		if c, known := cpuSplitOf(&steps[i]); known {
-			inside, outside = append(inside, c.inside), append(outside, c.outside)
+			inside = append(inside, c.inside)
+			outside = append(outside, c.outside)
 		}
 	}
 	if len(inside) < 2 {
 		return cpuSplit{}, false
 	}
+
 	slices.Sort(inside)
 	slices.Sort(outside)
 	middle := (len(inside) - 1) / 2
@@ -131,10 +134,12 @@ func (usual cpuSplit) isShortJob(run []measure.Measured) bool {
 	edges := 0
 	for i := range run {
 		c, known := cpuSplitOf(&run[i])
-		f, explained := run[i].Figures, usual.outside
+		f := run[i].Figures
+		explained := usual.outside
 		if usual.inside > 0 {
 			explained *= max(1, c.inside/usual.inside)
 		}
+
 		switch {
 		case !known || f[measure.Lag] >= noticeableLag:
 			return false

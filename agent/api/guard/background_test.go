@@ -14,27 +14,33 @@ import (
 )
 
 func TestABackgroundBurstStopsNoResize(t *testing.T) {
-	const waiting, onCPU = measure.Load + "run_queue", measure.Load + "cpu"
+	const (
+		waiting = measure.Load + "run_queue"
+		onCPU   = measure.Load + "cpu"
+	)
 	for name, c := range map[string]struct {
 		figures measure.Figures
 		broken  bool
 	}{
-		"idle server":                 {measure.Figures{measure.Rate: 0, waiting: 0}, false},
-		"health checks":               {measure.Figures{measure.Rate: 1, waiting: 0.004, onCPU: 0.001}, false},
-		"replica that keeps up":       {measure.Figures{measure.Rate: 0, waiting: 0, measure.Lag: 0.1}, false},
-		"delayed statements":          {measure.Figures{measure.Rate: 50, waiting: 0.3}, true},
-		"queued requests":             {measure.Figures{measure.Rate: 50, waiting: 0, measure.Load + "queued": 0.3}, true},
-		"the burst is a statement":    {measure.Figures{measure.Rate: 0.1, waiting: 0.02, onCPU: 0.02}, true},
-		"a statement is running":      {measure.Figures{measure.Rate: 0, waiting: 0, measure.OldestRunning: 3}, true},
-		"replica that falls behind":   {measure.Figures{measure.Rate: 0, waiting: 0, measure.Lag: 4}, true},
-		"work without a pause":        {measure.Figures{measure.Rate: 0, waiting: 0, measure.CPU: 0.2, measure.Waiting + "throttled": 0.8}, true},
+		"idle server":               {measure.Figures{measure.Rate: 0, waiting: 0}, false},
+		"health checks":             {measure.Figures{measure.Rate: 1, waiting: 0.004, onCPU: 0.001}, false},
+		"replica that keeps up":     {measure.Figures{measure.Rate: 0, waiting: 0, measure.Lag: 0.1}, false},
+		"delayed statements":        {measure.Figures{measure.Rate: 50, waiting: 0.3}, true},
+		"queued requests":           {measure.Figures{measure.Rate: 50, waiting: 0, measure.Load + "queued": 0.3}, true},
+		"the burst is a statement":  {measure.Figures{measure.Rate: 0.1, waiting: 0.02, onCPU: 0.02}, true},
+		"a statement is running":    {measure.Figures{measure.Rate: 0, waiting: 0, measure.OldestRunning: 3}, true},
+		"replica that falls behind": {measure.Figures{measure.Rate: 0, waiting: 0, measure.Lag: 4}, true},
+		"work without a pause": {
+			measure.Figures{measure.Rate: 0, waiting: 0, measure.CPU: 0.2, measure.Waiting + "throttled": 0.8}, true,
+		},
 		"statements without waits":    {measure.Figures{measure.Rate: 50, waiting: 0, measure.Load + "unattributed": 0.005}, true},
 		"statements are not measured": {measure.Figures{}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := measure.Figures{measure.CPU: 0.03, measure.Waiting + "throttled": 0.1}
 			maps.Copy(f, c.figures)
-			burst, now := steps(noon, f), noon.Add(10*time.Second)
+			burst := steps(noon, f)
+			now := noon.Add(10 * time.Second)
 			guards := []crdtypes.GuardStatus{{Figure: crdtypes.GuardThrottled, Limit: "10%", For: "10s"}}
 
 			_, err := Plan{LowersCPU: true}.Guards(burst, now)
@@ -65,7 +71,13 @@ func TestOnlyALongStatementThatNeedsTheCPUStopsADecrease(t *testing.T) {
 		"an older agent, throttled for long":  {nil, 0.3, RollBack},
 		"an older agent, throttled for short": {nil, 0.03, Verified},
 	} {
-		burst := steps(noon, measure.Figures{measure.CPU: 0.05, measure.Waiting + "throttled": c.throttled, measure.Load + "run_queue": 0, measure.Rate: 0, measure.OldestRunning: 60})
+		burst := steps(noon, measure.Figures{
+			measure.CPU:                   0.05,
+			measure.Waiting + "throttled": c.throttled,
+			measure.Load + "run_queue":    0,
+			measure.Rate:                  0,
+			measure.OldestRunning:         60,
+		})
 		burst[0].Elapsed = c.active
 		require.Equal(t, c.want, decideCPU(t, Plan{}, burst), name)
 	}
@@ -82,9 +94,17 @@ func TestLongBackgroundWorkStopsADecreaseOnlyOnAPossibleReplica(t *testing.T) {
 // The server has 80 transactions per second, which wait whenever it is throttled.
 func TestAShortJobNeitherPassesNorFailsASize(t *testing.T) {
 	step := func(inside, outside, throttled float64) measure.Figures {
-		return measure.Figures{measure.Rate: 80, measure.CPU: inside + outside, measure.Load + "cpu": inside, measure.Load + "run_queue": throttled, measure.Waiting + "throttled": throttled}
+		return measure.Figures{
+			measure.Rate:                  80,
+			measure.CPU:                   inside + outside,
+			measure.Load + "cpu":          inside,
+			measure.Load + "run_queue":    throttled,
+			measure.Waiting + "throttled": throttled,
+		}
 	}
-	usual, job, edge := step(0.04, 0.02, 0), step(0.04, 0.035, 0.08), step(0.04, 0.021, 0.02)
+	usual := step(0.04, 0.02, 0)
+	job := step(0.04, 0.035, 0.08)
+	edge := step(0.04, 0.021, 0.02)
 	for name, c := range map[string]struct {
 		after []measure.Figures
 		want  Action

@@ -78,7 +78,9 @@ func (p Plan) Guards(baseline []measure.Measured, now time.Time) ([]crdtypes.Gua
 	return p.resolve(DefaultLimits(baseline, p.LowersCPU, p.LowersMemory), true, baseline, now)
 }
 
-func (p Plan) resolve(limits []crdtypes.GuardLimit, defaults bool, baseline []measure.Measured, now time.Time) ([]crdtypes.GuardStatus, error) {
+func (p Plan) resolve(
+	limits []crdtypes.GuardLimit, defaults bool, baseline []measure.Measured, now time.Time,
+) ([]crdtypes.GuardStatus, error) {
 	var guards []crdtypes.GuardStatus
 	start := now.Add(-Baseline)
 	for i := range limits {
@@ -89,6 +91,7 @@ func (p Plan) resolve(limits []crdtypes.GuardLimit, defaults bool, baseline []me
 		if !applies {
 			continue
 		}
+
 		v, err := Evaluate(&g, p.withoutBackgroundBursts(baseline), start, start, now)
 		if err != nil {
 			return nil, err
@@ -157,25 +160,30 @@ func Decide(o *Observation, now time.Time) (Decision, error) {
 		}
 		d.Duration = max(duration, o.MinDuration)
 	}
+
 	// A step that overlaps a fault, or the cache shrink before a memory decrease, is slow for another reason.
 	start := o.FaultEnded
 	if o.Plan.LowersMemory {
 		start = ordering.Latest(start, o.Since)
 	}
+
 	steps := o.Plan.withoutBackgroundBursts(o.Steps)
 	if o.Plan.LowersCPU && o.Plan.Soak == nil {
 		steps = withoutShortJobs(o.Guards, steps)
 	}
+
 	steps = slices.DeleteFunc(steps, func(m measure.Measured) bool { return m.Start.Before(start) })
 	a, err := Assess(o.Guards, steps, o.Since, now)
 	if err != nil {
 		return d, err
 	}
+
 	d.Violation = a.Broken
 	timeOnly := !o.Plan.Monitored()
 	if !timeOnly {
 		d.Gap = now.Sub(ordering.Latest(a.Until, o.HistoryStart))
 	}
+
 	measured := a.Enough && a.Until.Sub(o.Since) >= d.Duration-maxUnmeasuredEnd
 	switch {
 	case d.Violation != "", d.Gap > maxGap && !o.HistoryStart.IsZero():

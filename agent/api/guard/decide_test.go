@@ -19,7 +19,8 @@ func TestPlanGuards(t *testing.T) {
 	baseline := func(throttled float64) []measure.Measured {
 		return steps(noon, measure.Figures{measure.Rate: 100, measure.P99: 0.01, measure.Waiting + "throttled": throttled})
 	}
-	p99, lag := crdtypes.GuardLimit{MaxP99: "300%"}, crdtypes.GuardLimit{MaxReplicationDelay: lasting("5s")}
+	p99 := crdtypes.GuardLimit{MaxP99: "300%"}
+	lag := crdtypes.GuardLimit{MaxReplicationDelay: lasting("5s")}
 	for name, c := range map[string]struct {
 		plan     Plan
 		baseline []measure.Measured
@@ -59,7 +60,9 @@ func TestPlanGuards(t *testing.T) {
 func TestDecide(t *testing.T) {
 	at := func(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
 	healthy := func(n int) []measure.Measured { return steps(noon, slices.Repeat([]measure.Figures{quiet}, n)...) }
-	cpu, memory, long := Plan{LowersCPU: true}, Plan{LowersMemory: true}, Plan{Soak: soakOf("5m")}
+	cpu := Plan{LowersCPU: true}
+	memory := Plan{LowersMemory: true}
+	long := Plan{Soak: soakOf("5m")}
 	overlapping := steps(at(-5), slow, quiet)
 	const violation = "p99 200ms for 10s (limit: 50ms)"
 	for name, c := range map[string]struct {

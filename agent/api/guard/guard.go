@@ -46,6 +46,7 @@ func NewGuard(g *crdtypes.GuardLimit, before []measure.Measured) (s crdtypes.Gua
 		}
 		s.For = crdtypes.DurationOf(d)
 	}
+
 	rate, timed := mean(before, measure.Rate)
 	// An instance with sporadic traffic may be silent at any time.
 	s.Busy = rate >= busyRate && !slices.ContainsFunc(before, func(m measure.Measured) bool {
@@ -66,12 +67,14 @@ func NewGuard(g *crdtypes.GuardLimit, before []measure.Measured) (s crdtypes.Gua
 			s.Limit = g.MaxP99
 		}
 	case g.MaxErrors != "":
-		s.Figure, s.Limit = crdtypes.GuardErrors, g.MaxErrors
+		s.Figure = crdtypes.GuardErrors
+		s.Limit = g.MaxErrors
 		if i := slices.IndexFunc(before, func(m measure.Measured) bool { return m.ErrorsUnknown != "" }); i >= 0 {
 			return s, false, fmt.Errorf("the error rate cannot be guarded: %s", before[i].ErrorsUnknown)
 		}
 	case g.MinRate != nil:
-		s.Figure, s.Limit = crdtypes.GuardRate, g.MinRate.String()
+		s.Figure = crdtypes.GuardRate
+		s.Limit = g.MinRate.String()
 		if percent, relative, err := percentage(s.Limit); relative {
 			if err != nil || timed && !s.Busy {
 				return s, false, err
@@ -79,21 +82,25 @@ func NewGuard(g *crdtypes.GuardLimit, before []measure.Measured) (s crdtypes.Gua
 			s.Limit = strconv.FormatFloat(math.Round(rate*percent)/100, 'f', -1, 64)
 		}
 	case g.MaxReplicationDelay != nil:
-		s.Figure, s.Limit = crdtypes.GuardReplicationDelay, string(*g.MaxReplicationDelay)
+		s.Figure = crdtypes.GuardReplicationDelay
+		s.Limit = string(*g.MaxReplicationDelay)
 		if _, known := mean(before, measure.Lag); !known {
 			return s, false, nil
 		}
 		timed = true
 	case g.MaxThrottled != "":
-		s.Figure, s.Limit = crdtypes.GuardThrottled, g.MaxThrottled
+		s.Figure = crdtypes.GuardThrottled
+		s.Limit = g.MaxThrottled
 		if _, known := mean(before, measure.Waiting+"throttled"); !known {
 			return s, false, fmt.Errorf("CPU throttling is not measured for this instance")
 		}
 		timed = true
 	case g.MaxMemoryStall != "":
-		s.Figure, s.Limit = crdtypes.GuardMemoryStall, g.MaxMemoryStall
+		s.Figure = crdtypes.GuardMemoryStall
+		s.Limit = g.MaxMemoryStall
 		if _, known := mean(before, measure.Waiting+"memory"); !known {
-			return s, false, fmt.Errorf("memory stalls are not measured for this instance: this requires cgroup v2 with pressure stall information (PSI)")
+			return s, false, fmt.Errorf(
+				"memory stalls are not measured for this instance: this requires cgroup v2 with pressure stall information (PSI)")
 		}
 		timed = true
 	case g.OnNetwork():
@@ -104,9 +111,11 @@ func NewGuard(g *crdtypes.GuardLimit, before []measure.Measured) (s crdtypes.Gua
 	default:
 		return s, false, fmt.Errorf("the guard specifies no limit")
 	}
+
 	if !timed {
 		return s, false, fmt.Errorf("statement latency is not measured for this instance")
 	}
+
 	_, err = value(&s)
 	return s, err == nil, err
 }
@@ -119,10 +128,12 @@ func Evaluate(s *crdtypes.GuardStatus, steps []measure.Measured, began, heard, n
 	if err != nil {
 		return v, err
 	}
+
 	window, err := s.For.Parse()
 	if err != nil {
 		return v, err
 	}
+
 	last := began
 	var since time.Time // start of the current run of out-of-bounds steps
 	for i := range steps {
@@ -130,10 +141,12 @@ func Evaluate(s *crdtypes.GuardStatus, steps []measure.Measured, began, heard, n
 		if !end.After(began) {
 			continue
 		}
+
 		x, known, silent := read(s, &steps[i])
 		if !known && !idle(s, &steps[i]) {
 			continue
 		}
+
 		gap := steps[i].Start.Sub(last) > MinWindow
 		last = end
 		if end.After(v.Heard) {
@@ -143,6 +156,7 @@ func Evaluate(s *crdtypes.GuardStatus, steps []measure.Measured, began, heard, n
 			since = time.Time{}
 			continue
 		}
+
 		// A lower bound can show that the limit is exceeded, but not that it is met.
 		hidden, why := unknownValue(s, &steps[i])
 		blind := hidden != "" && !worse(s, x, limit)
@@ -153,6 +167,7 @@ func Evaluate(s *crdtypes.GuardStatus, steps []measure.Measured, began, heard, n
 			since = time.Time{}
 			continue
 		}
+
 		if since.IsZero() || gap {
 			since = steps[i].Start
 		}
@@ -167,6 +182,7 @@ func Evaluate(s *crdtypes.GuardStatus, steps []measure.Measured, began, heard, n
 			}
 		}
 	}
+
 	if unseen := now.Sub(v.Heard); v.Broken == "" && unseen > MaxSilence {
 		v.Broken = fmt.Sprintf("no measurements were received for %v", unseen.Round(time.Second))
 	}
@@ -226,12 +242,14 @@ func idle(s *crdtypes.GuardStatus, m *measure.Measured) bool {
 	switch s.Figure {
 	case crdtypes.GuardReplicationDelay:
 		return true
-	case crdtypes.GuardThrottled, crdtypes.GuardMemoryStall, crdtypes.GuardRetransmissions, crdtypes.GuardResets, crdtypes.GuardFailedConnects:
+	case crdtypes.GuardThrottled, crdtypes.GuardMemoryStall, crdtypes.GuardRetransmissions, crdtypes.GuardResets,
+		crdtypes.GuardFailedConnects:
 		return false
 	case crdtypes.GuardRoundTrip:
 		_, polled := m.Figures[measure.RemoteClients]
 		return polled
 	}
+
 	_, timed := m.Figures[measure.Rate]
 	return timed
 }
@@ -312,7 +330,8 @@ func mean(steps []measure.Measured, f measure.Figure) (v float64, known bool) {
 	var sum, time float64
 	for i := range steps {
 		if x, ok := steps[i].Figures[f]; ok {
-			sum, time = sum+x*steps[i].Seconds, time+steps[i].Seconds
+			sum = sum + x*steps[i].Seconds
+			time = time + steps[i].Seconds
 		}
 	}
 	if time <= 0 {

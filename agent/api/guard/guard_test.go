@@ -20,7 +20,8 @@ func steps(from time.Time, all ...measure.Figures) []measure.Measured {
 	var out []measure.Measured
 	for i, f := range all {
 		if f != nil {
-			out = append(out, measure.Measured{Start: from.Add(time.Duration(i) * 10 * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
+			out = append(out,
+				measure.Measured{Start: from.Add(time.Duration(i) * 10 * time.Second), Step: measure.Step{Seconds: 10, Figures: f}})
 		}
 	}
 	return out
@@ -59,16 +60,20 @@ func TestLimitsFollowFromTheMinuteBefore(t *testing.T) {
 		limit  string // empty: not about this instance
 		busy   bool
 	}{
-		"a time":                             {crdtypes.GuardLimit{MaxP99: "50ms"}, before, "50ms", true},
-		"a share of the time before":         {crdtypes.GuardLimit{MaxP99: "300%"}, before, "30ms", true},
-		"a time of clients that pause":       {crdtypes.GuardLimit{MaxP99: "50ms"}, steps(noon, figures(90, 0.008, 0), halted), "50ms", false},
-		"a time without clients":             {crdtypes.GuardLimit{MaxP99: "50ms"}, idle, "50ms", false},
-		"a share of a time that nobody had":  {crdtypes.GuardLimit{MaxP99: "300%"}, idle, "", false},
-		"a share of failures":                {crdtypes.GuardLimit{MaxErrors: "0.5%"}, before, "0.5%", true},
-		"a rate":                             {crdtypes.GuardLimit{MinRate: number(20)}, before, "20", true},
-		"a share of the rate before":         {crdtypes.GuardLimit{MinRate: percent("50%")}, before, "50", true},
-		"a share of nothing":                 {crdtypes.GuardLimit{MinRate: percent("50%")}, idle, "", false},
-		"time held back":                     {crdtypes.GuardLimit{MaxThrottled: "10%"}, steps(noon, measure.Figures{measure.Waiting + "throttled": 0}), "10%", false},
+		"a time":                     {crdtypes.GuardLimit{MaxP99: "50ms"}, before, "50ms", true},
+		"a share of the time before": {crdtypes.GuardLimit{MaxP99: "300%"}, before, "30ms", true},
+		"a time of clients that pause": {
+			crdtypes.GuardLimit{MaxP99: "50ms"}, steps(noon, figures(90, 0.008, 0), halted), "50ms", false,
+		},
+		"a time without clients":            {crdtypes.GuardLimit{MaxP99: "50ms"}, idle, "50ms", false},
+		"a share of a time that nobody had": {crdtypes.GuardLimit{MaxP99: "300%"}, idle, "", false},
+		"a share of failures":               {crdtypes.GuardLimit{MaxErrors: "0.5%"}, before, "0.5%", true},
+		"a rate":                            {crdtypes.GuardLimit{MinRate: number(20)}, before, "20", true},
+		"a share of the rate before":        {crdtypes.GuardLimit{MinRate: percent("50%")}, before, "50", true},
+		"a share of nothing":                {crdtypes.GuardLimit{MinRate: percent("50%")}, idle, "", false},
+		"time held back": {
+			crdtypes.GuardLimit{MaxThrottled: "10%"}, steps(noon, measure.Figures{measure.Waiting + "throttled": 0}), "10%", false,
+		},
 		"a delay":                            {crdtypes.GuardLimit{MaxReplicationDelay: lasting("30s")}, lag, "30s", false},
 		"a delay of one that is not replica": {crdtypes.GuardLimit{MaxReplicationDelay: lasting("30s")}, before, "", true},
 	} {
@@ -92,9 +97,13 @@ func TestInvalidGuards(t *testing.T) {
 		before []measure.Measured
 		says   string
 	}{
-		"no figure":                       {crdtypes.GuardLimit{}, before, "specifies no limit"},
-		"statements that nobody times":    {crdtypes.GuardLimit{MaxP99: "50ms"}, steps(noon, measure.Figures{measure.CPU: 1}), "latency is not measured"},
-		"a rate that nobody counts":       {crdtypes.GuardLimit{MinRate: percent("50%")}, steps(noon, measure.Figures{measure.CPU: 1}), "latency is not measured"},
+		"no figure": {crdtypes.GuardLimit{}, before, "specifies no limit"},
+		"statements that nobody times": {
+			crdtypes.GuardLimit{MaxP99: "50ms"}, steps(noon, measure.Figures{measure.CPU: 1}), "latency is not measured",
+		},
+		"a rate that nobody counts": {
+			crdtypes.GuardLimit{MinRate: percent("50%")}, steps(noon, measure.Figures{measure.CPU: 1}), "latency is not measured",
+		},
 		"a time in words":                 {crdtypes.GuardLimit{MaxP99: "soon"}, before, "not a duration"},
 		"a time of nothing":               {crdtypes.GuardLimit{MaxP99: "0s"}, before, "not a positive duration"},
 		"a share in words":                {crdtypes.GuardLimit{MaxP99: "some%"}, before, "not a percentage"},
@@ -129,27 +138,42 @@ func TestJudge(t *testing.T) {
 		says  string // empty: it holds
 		worst string
 	}{
-		"it goes on":                           {p99, steps(noon, quiet, quiet), at(20), "", "10ms"},
-		"it is slow":                           {p99, steps(noon, quiet, slow), at(20), "p99 200ms for 10s (limit: 50ms)", "200ms"},
-		"it was slow before the fault":         {p99, steps(at(-20), slow, slow, quiet), at(10), "", "10ms"},
-		"it was slow for a moment":             {patient, steps(noon, slow, slow, quiet, slow), at(40), "", "200ms"},
-		"it is slow for long":                  {patient, steps(noon, quiet, slow, slow, slow), at(40), "for 30s", "200ms"},
-		"a gap ends what was":                  {patient, steps(noon, slow, slow, nil, nil, slow), at(50), "", "200ms"},
-		"it answers nothing":                   {p99, steps(noon, quiet, halted), at(20), "no statement was answered for 10s", "10ms"},
-		"it answers nothing, as before":        {idle, steps(noon, halted, halted), at(20), "", ""},
-		"it answers nothing for long, as ever": {idle, steps(noon, halted, halted, halted, halted, halted, halted, halted, halted), at(80), "", ""},
-		"it became a primary":                  {delay, steps(noon, measure.Figures{measure.Lag: 1}, quiet, quiet, quiet, quiet, quiet, quiet, quiet), at(80), "", "1s"},
-		"it answers less":                      {rate, steps(noon, quiet, figures(49, 0.01, 0)), at(20), "rate 49/s for 10s (limit: 50/s)", "49/s"},
-		"it answers enough":                    {rate, steps(noon, figures(50, 0.01, 0)), at(10), "", "50/s"},
-		"statements fail":                      {failures, steps(noon, figures(100, 0.01, 6)), at(10), "errors 6% for 10s (limit: 5%)", "6%"},
-		"few fail":                             {failures, steps(noon, figures(100, 0.01, 5)), at(10), "", "5%"},
-		"its limit holds it back":              {throttled, steps(noon, measure.Figures{held: 0.2, measure.CPU: 0.6}), at(10), "throttled 25% for 10s (limit: 10%)", "25%"},
-		"of many processors some wait":         {throttled, steps(noon, measure.Figures{held: 0.2, measure.CPU: 11.8}, measure.Figures{held: 0, measure.CPU: 0}), at(20), "", "1.667%"},
-		"it is behind":                         {delay, steps(noon, measure.Figures{measure.Lag: 6}), at(10), "6s for 10s", "6s"},
-		"nothing is measured yet":              {p99, nil, at(60), "", ""},
-		"nothing is measured":                  {p99, nil, at(61), "no measurements were received for 1m1s", ""},
-		"nothing is measured any more":         {p99, steps(noon, quiet), at(71), "no measurements were received for 1m1s", "10ms"},
-		"its statements are not timed anymore": {p99, steps(noon, quiet, measure.Figures{measure.CPU: 1}), at(75), "no measurements were received", "10ms"},
+		"it goes on":                    {p99, steps(noon, quiet, quiet), at(20), "", "10ms"},
+		"it is slow":                    {p99, steps(noon, quiet, slow), at(20), "p99 200ms for 10s (limit: 50ms)", "200ms"},
+		"it was slow before the fault":  {p99, steps(at(-20), slow, slow, quiet), at(10), "", "10ms"},
+		"it was slow for a moment":      {patient, steps(noon, slow, slow, quiet, slow), at(40), "", "200ms"},
+		"it is slow for long":           {patient, steps(noon, quiet, slow, slow, slow), at(40), "for 30s", "200ms"},
+		"a gap ends what was":           {patient, steps(noon, slow, slow, nil, nil, slow), at(50), "", "200ms"},
+		"it answers nothing":            {p99, steps(noon, quiet, halted), at(20), "no statement was answered for 10s", "10ms"},
+		"it answers nothing, as before": {idle, steps(noon, halted, halted), at(20), "", ""},
+		"it answers nothing for long, as ever": {
+			idle, steps(noon, halted, halted, halted, halted, halted, halted, halted, halted), at(80), "", "",
+		},
+		"it became a primary": {
+			delay, steps(noon, measure.Figures{measure.Lag: 1}, quiet, quiet, quiet, quiet, quiet, quiet, quiet), at(80), "", "1s",
+		},
+		"it answers less": {
+			rate, steps(noon, quiet, figures(49, 0.01, 0)), at(20), "rate 49/s for 10s (limit: 50/s)", "49/s",
+		},
+		"it answers enough": {rate, steps(noon, figures(50, 0.01, 0)), at(10), "", "50/s"},
+		"statements fail": {
+			failures, steps(noon, figures(100, 0.01, 6)), at(10), "errors 6% for 10s (limit: 5%)", "6%",
+		},
+		"few fail": {failures, steps(noon, figures(100, 0.01, 5)), at(10), "", "5%"},
+		"its limit holds it back": {
+			throttled, steps(noon, measure.Figures{held: 0.2, measure.CPU: 0.6}), at(10), "throttled 25% for 10s (limit: 10%)", "25%",
+		},
+		"of many processors some wait": {
+			throttled, steps(noon, measure.Figures{held: 0.2, measure.CPU: 11.8}, measure.Figures{held: 0, measure.CPU: 0}), at(20), "",
+			"1.667%",
+		},
+		"it is behind":                 {delay, steps(noon, measure.Figures{measure.Lag: 6}), at(10), "6s for 10s", "6s"},
+		"nothing is measured yet":      {p99, nil, at(60), "", ""},
+		"nothing is measured":          {p99, nil, at(61), "no measurements were received for 1m1s", ""},
+		"nothing is measured any more": {p99, steps(noon, quiet), at(71), "no measurements were received for 1m1s", "10ms"},
+		"its statements are not timed anymore": {
+			p99, steps(noon, quiet, measure.Figures{measure.CPU: 1}), at(75), "no measurements were received", "10ms",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v, err := Evaluate(&c.guard, c.steps, noon, noon, c.now)

@@ -27,20 +27,26 @@ func networkMetric(f crdtypes.GuardFigure) measure.Figure {
 func setNetwork(s *crdtypes.GuardStatus, g *crdtypes.GuardLimit, before []measure.Measured) error {
 	switch {
 	case g.MaxRoundTrip != nil:
-		s.Figure, s.Limit = crdtypes.GuardRoundTrip, string(*g.MaxRoundTrip)
+		s.Figure = crdtypes.GuardRoundTrip
+		s.Limit = string(*g.MaxRoundTrip)
 	case g.MaxRetransmissions != nil:
-		s.Figure, s.Limit = crdtypes.GuardRetransmissions, strconv.Itoa(int(*g.MaxRetransmissions))
+		s.Figure = crdtypes.GuardRetransmissions
+		s.Limit = strconv.Itoa(int(*g.MaxRetransmissions))
 	case g.MaxResets != nil:
-		s.Figure, s.Limit = crdtypes.GuardResets, strconv.Itoa(int(*g.MaxResets))
+		s.Figure = crdtypes.GuardResets
+		s.Limit = strconv.Itoa(int(*g.MaxResets))
 	case g.MaxFailedConnects != nil:
-		s.Figure, s.Limit = crdtypes.GuardFailedConnects, strconv.Itoa(int(*g.MaxFailedConnects))
+		s.Figure = crdtypes.GuardFailedConnects
+		s.Limit = strconv.Itoa(int(*g.MaxFailedConnects))
 	}
+
 	if s.Figure == crdtypes.GuardResets || s.Figure == crdtypes.GuardFailedConnects {
 		if _, known := mean(before, networkMetric(s.Figure)); !known {
 			return errors.New("resets and failed connects are not measured: this requires a pod without hostNetwork")
 		}
 		return nil
 	}
+
 	switch clients, polled := mean(before, measure.RemoteClients); {
 	case !polled:
 		return errors.New("client connections are not measured yet: retry in 30 seconds")

@@ -75,6 +75,7 @@ func DefaultLimits(before []measure.Measured, cpu, memory bool) (all []crdtypes.
 	if cpu {
 		all = append(all, crdtypes.GuardLimit{MaxThrottled: fmt.Sprintf("%g%%", 100*state.ThrottledAbove)})
 	}
+
 	var window *crdtypes.Duration
 	if memory {
 		window = new(crdtypes.DurationOf(cacheWarmup))
@@ -82,6 +83,7 @@ func DefaultLimits(before []measure.Measured, cpu, memory bool) (all []crdtypes.
 			all = append(all, crdtypes.GuardLimit{MaxMemoryStall: maxMemoryStall, For: window})
 		}
 	}
+
 	worst := 0.0
 	for i := range before {
 		worst = max(worst, before[i].Figures[measure.P99])
@@ -115,7 +117,9 @@ func Assess(all []crdtypes.GuardStatus, steps []measure.Measured, since, now tim
 		if err != nil {
 			return b, err
 		}
-		g.Worst, g.Broken = Worst(g, v.Worst), v.Broken != ""
+
+		g.Worst = Worst(g, v.Worst)
+		g.Broken = v.Broken != ""
 		if g.Broken && !slices.Contains(broken, v.Broken) { // an outage violates several guards in the same way
 			broken = append(broken, v.Broken)
 		}
@@ -123,6 +127,7 @@ func Assess(all []crdtypes.GuardStatus, steps []measure.Measured, since, now tim
 			longest = max(longest, d)
 		}
 	}
+
 	var seen time.Duration
 	for i := range steps {
 		if !steps[i].Start.Before(since) {
@@ -130,6 +135,8 @@ func Assess(all []crdtypes.GuardStatus, steps []measure.Measured, since, now tim
 			b.Until = steps[i].Start.Add(steps[i].Length())
 		}
 	}
-	b.Broken, b.Enough = strings.Join(broken, "; "), seen.Seconds() >= tolerance*longest.Seconds()
+
+	b.Broken = strings.Join(broken, "; ")
+	b.Enough = seen.Seconds() >= tolerance*longest.Seconds()
 	return b, nil
 }

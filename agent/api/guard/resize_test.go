@@ -13,7 +13,8 @@ import (
 
 func TestCPUGoesDownByAFifthAndUpAtOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		has, want := rapid.Int64Range(1, 1e6).Draw(t, "has"), rapid.Int64Range(1, 1e6).Draw(t, "want")
+		has := rapid.Int64Range(1, 1e6).Draw(t, "has")
+		want := rapid.Int64Range(1, 1e6).Draw(t, "want")
 		for range 100 {
 			next := NextCPU(has, want)
 			if want >= has {
@@ -33,15 +34,20 @@ func TestCPUGoesDownByAFifthAndUpAtOnce(t *testing.T) {
 
 func TestTheUsualLimitsFollowFromTheWorstMoment(t *testing.T) {
 	throttled := crdtypes.GuardLimit{MaxThrottled: "10%"}
-	require.Equal(t, []crdtypes.GuardLimit{throttled, {MaxP99: "25ms"}}, DefaultLimits(steps(noon, quiet, figures(100, 0.012, 0), quiet), true, false))
-	require.Equal(t, []crdtypes.GuardLimit{throttled}, DefaultLimits(steps(noon, figures(1, 0.012, 0)), true, false), "of ten statements a p99 says nothing")
-	require.Equal(t, []crdtypes.GuardLimit{throttled}, DefaultLimits(steps(noon, measure.Figures{}), true, false), "nor is there one where none are timed")
+	require.Equal(t, []crdtypes.GuardLimit{throttled, {MaxP99: "25ms"}},
+		DefaultLimits(steps(noon, quiet, figures(100, 0.012, 0), quiet), true, false))
+	require.Equal(t, []crdtypes.GuardLimit{throttled}, DefaultLimits(steps(noon, figures(1, 0.012, 0)), true, false),
+		"of ten statements a p99 says nothing")
+	require.Equal(t, []crdtypes.GuardLimit{throttled}, DefaultLimits(steps(noon, measure.Figures{}), true, false),
+		"nor is there one where none are timed")
 
 	patience := new(crdtypes.Duration("30s"))
-	require.Equal(t, []crdtypes.GuardLimit{{MaxP99: "25ms", For: patience}}, DefaultLimits(steps(noon, figures(100, 0.012, 0)), false, true))
+	require.Equal(t, []crdtypes.GuardLimit{{MaxP99: "25ms", For: patience}},
+		DefaultLimits(steps(noon, figures(100, 0.012, 0)), false, true))
 	stalls := figures(100, 0.012, 0)
 	stalls[measure.Waiting+"memory"] = 0.01
-	require.Equal(t, []crdtypes.GuardLimit{throttled, {MaxMemoryStall: "10%", For: patience}, {MaxP99: "25ms", For: patience}}, DefaultLimits(steps(noon, stalls), true, true))
+	require.Equal(t, []crdtypes.GuardLimit{throttled, {MaxMemoryStall: "10%", For: patience}, {MaxP99: "25ms", For: patience}},
+		DefaultLimits(steps(noon, stalls), true, true))
 }
 
 func TestOnlyCompleteStepsAreAssessed(t *testing.T) {
@@ -58,12 +64,15 @@ func TestOnlyCompleteStepsAreAssessed(t *testing.T) {
 		{time.Second, "30s", false, 30 * time.Second},
 		{0, "30s", true, 30 * time.Second},
 	} {
-		limits := []crdtypes.GuardStatus{{Figure: crdtypes.GuardP99, Limit: "50ms", For: "10s"}, {Figure: crdtypes.GuardErrors, Limit: "1%", For: c.limit}}
+		limits := []crdtypes.GuardStatus{
+			{Figure: crdtypes.GuardP99, Limit: "50ms", For: "10s"}, {Figure: crdtypes.GuardErrors, Limit: "1%", For: c.limit},
+		}
 		b, err := Assess(limits, all, noon.Add(c.since), noon.Add(time.Minute))
 		require.NoError(t, err)
 		require.Equal(t, Assessment{Enough: c.enough, Until: noon.Add(c.until)}, b, "%+v", c)
 		require.Equal(t, "10ms", limits[0].Worst)
 	}
+
 	limits := []crdtypes.GuardStatus{{Figure: crdtypes.GuardP99, Limit: "50ms", For: "10s"}}
 	b, err := Assess(limits, steps(noon, quiet, slow), noon, noon.Add(20*time.Second))
 	require.NoError(t, err)

@@ -32,6 +32,7 @@ func TestErrorGuardThatCannotSeeIsRejected(t *testing.T) {
 		_, _, err := NewGuard(limit, thousandCalls(0, unread))
 		require.ErrorContains(t, err, want)
 	}
+
 	_, applies, err := NewGuard(limit, thousandCalls(0, &agentpb.Unread{Encrypted: 9, Textless: 900}))
 	require.NoError(t, err, "nearly all replies are read")
 	require.True(t, applies)

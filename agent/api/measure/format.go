@@ -9,10 +9,12 @@ func (f Figure) Text(in Figures) string {
 	if seen, hidden := in[ErrorsSeen]; hidden && f == Errors {
 		return errorsText(seen)
 	}
+
 	v, ok := in[f]
 	if !ok {
 		return "not measured"
 	}
+
 	switch f {
 	case P50, P99, Lag, RoundTrip:
 		return units.Seconds(v)

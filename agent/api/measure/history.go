@@ -50,7 +50,8 @@ func stepOf(s *agentpb.HistoryStep, engine string) Step {
 			errors = ErrorsSeen
 		}
 
-		f[Rate], f[errors] = float64(s.GetCalls())/length, float64(s.GetErrors())/length
+		f[Rate] = float64(s.GetCalls()) / length
+		f[errors] = float64(s.GetErrors()) / length
 		f[Connections] = float64(s.GetConnections())
 		if s.OldestRunning != nil {
 			f[OldestRunning] = s.GetOldestRunning().AsDuration().Seconds()
@@ -60,10 +61,12 @@ func stepOf(s *agentpb.HistoryStep, engine string) Step {
 			for _, class := range state.WaitClasses() {
 				f[Load+Figure(class)] = split.Of(class).Seconds() / length
 			}
-			f[DiskReads], f[Abandoned] = float64(split.DiskReadBytes)/length, float64(s.GetAbandoned())/length
+			f[DiskReads] = float64(split.DiskReadBytes) / length
+			f[Abandoned] = float64(s.GetAbandoned()) / length
 		}
 		if s.GetCalls() > 0 {
-			f[P50], f[P99] = s.GetP50().AsDuration().Seconds(), s.GetP99().AsDuration().Seconds()
+			f[P50] = s.GetP50().AsDuration().Seconds()
+			f[P99] = s.GetP99().AsDuration().Seconds()
 		}
 	}
 	if s.CpuUsed != nil && length > 0 {
@@ -92,7 +95,10 @@ func stepOf(s *agentpb.HistoryStep, engine string) Step {
 
 // bounded limits the number and length of the keys in a map from an agent.
 func bounded[V any](all map[string]V) map[string]V {
-	const most, longest = 32, 64
+	const (
+		most    = 32
+		longest = 64
+	)
 	out := map[string]V{}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if len(name) <= longest && len(out) < most {
@@ -111,11 +117,14 @@ func whyErrorsUnknown(s *agentpb.HistoryStep, engine string) string {
 	if s.GetUnread() == nil {
 		return "errors are unknown because the agent did not report which requests it could read"
 	}
+
 	unread := state.Unread{Encrypted: s.GetUnread().GetEncrypted(), Compressed: s.GetUnread().GetCompressed()}
-	unread.Paused, unread.Missed = s.GetUnread().GetPaused(), s.GetUnread().GetMissed()
+	unread.Paused = s.GetUnread().GetPaused()
+	unread.Missed = s.GetUnread().GetMissed()
 	if !unread.HidesErrors(s.GetCalls()) {
 		return ""
 	}
+
 	var reasons []string
 	for _, gap := range unread.Gaps(s.GetCalls(), state.Engine(engine)) {
 		reasons = append(reasons, gap.String())

@@ -233,9 +233,11 @@ func mariaDBBackup(kind, resource string) BackupKind {
 			filterBy(".spec.databases[*]"),
 			filterBy(".spec.tables[*]"),
 			{
-				Path:    ".spec.args[*]",
-				Partial: []string{"--no-data", "-d", "--no-create-info", "--where*", "--databases*", "--tables*", "--ignore-table*", "--ignore-database*"},
-				Whole:   []string{"--ignore-table=mysql.global_priv"},
+				Path: ".spec.args[*]",
+				Partial: []string{
+					"--no-data", "-d", "--no-create-info", "--where*", "--databases*", "--tables*", "--ignore-table*", "--ignore-database*",
+				},
+				Whole: []string{"--ignore-table=mysql.global_priv"},
 			},
 		},
 	}
@@ -245,9 +247,17 @@ func mariaDBBackup(kind, resource string) BackupKind {
 func tidbOperator(group, label string) Administration {
 	return Administration{
 		Backups: []BackupKind{{
-			Group: group, Kind: "Backup", Resource: "backups", Cluster: []string{".spec.br.cluster"}, Namespace: ".spec.br.clusterNamespace",
-			Phase: ".status.phase", Succeeded: []string{"Complete"}, Failed: []string{"Failed", "Invalid"}, Ended: ".status.timeCompleted",
-			Idle: []string{"Clean", "CleanFailed"}, Mode: ".spec.backupMode",
+			Group:     group,
+			Kind:      "Backup",
+			Resource:  "backups",
+			Cluster:   []string{".spec.br.cluster"},
+			Namespace: ".spec.br.clusterNamespace",
+			Phase:     ".status.phase",
+			Succeeded: []string{"Complete"},
+			Failed:    []string{"Failed", "Invalid"},
+			Ended:     ".status.timeCompleted",
+			Idle:      []string{"Clean", "CleanFailed"},
+			Mode:      ".spec.backupMode",
 			Filters: []BackupFilter{
 				filterBy(".spec.tableFilter[*]", "*.*", "!mysql.*", "!sys.*"),
 				filterBy(".spec.br.db"),

@@ -229,6 +229,7 @@ func ByOwner(pod metav1.Object) (Operator, *metav1.OwnerReference) {
 				break
 			}
 		}
+
 		if found != nil {
 			return *found, &ref
 		}

@@ -16,7 +16,10 @@ import (
 var update = flag.Bool("update", false, "rewrite the generated part of docs/operators.md")
 
 func TestReferenceDocs(t *testing.T) {
-	const path, marker = "../../../docs/operators.md", "<!-- Generated below this line by make generate. -->\n"
+	const (
+		path   = "../../../docs/operators.md"
+		marker = "<!-- Generated below this line by make generate. -->\n"
+	)
 	have, err := os.ReadFile(path)
 	require.NoError(t, err)
 	intro, _, found := strings.Cut(string(have), marker)
@@ -38,7 +41,8 @@ func TestReferenceDocs(t *testing.T) {
 		}
 	}
 	b.WriteString("\n## Rollouts and backups\n\n")
-	b.WriteString("Faults and decreases wait for these, in addition to [what Mooring sees of any pod](reference/experiments.md#maintenance).\n\n")
+	b.WriteString(
+		"Faults and decreases wait for these, in addition to [what Mooring sees of any pod](reference/experiments.md#maintenance).\n\n")
 	b.WriteString("| Operator | Sign of a rollout | Backup objects |\n|---|---|---|\n")
 	for _, op := range All() {
 		var backups []string
@@ -143,7 +147,8 @@ func standbysCell(f Failover) string {
 		return "-"
 	}
 
-	cell := fmt.Sprintf("Replaces a lost standby. If there is no other, `%s` decides. Promotes only a synchronous standby", f.StandbysSetting)
+	cell := fmt.Sprintf("Replaces a lost standby. If there is no other, `%s` decides. Promotes only a synchronous standby",
+		f.StandbysSetting)
 	if !f.OnlySynchronous {
 		cell += fmt.Sprintf(" if `%s` is on", f.OnlySynchronousWith)
 	}

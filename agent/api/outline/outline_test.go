@@ -15,7 +15,8 @@ import (
 func TestEveryFieldChangesTheOutline(t *testing.T) {
 	r := contract.Filled[agentpb.StatusReply]()
 	r.Faults[0].Instance = r.Instances[0].Id
-	r.Instances[0].Autoscale.Cpu.Wanted, r.Instances[0].Autoscale.Memory.Wanted = 1<<40, 1<<40
+	r.Instances[0].Autoscale.Cpu.Wanted = 1 << 40
+	r.Instances[0].Autoscale.Memory.Wanted = 1 << 40
 	contract.UsesEveryField(t, r, func(r *agentpb.StatusReply) any { return Of(r) }, contract.Ignored{
 		"":                           "ProtocolVersion Time NodeName UnknownListeners Collectors Nodes Probe FormerInstances Epoch Pool FixedResources IdleVolumes PodMemory KubeletBypass",
 		"Instances.Autoscale":        "Volume VolumeBytes VolumeFullAt",

@@ -116,10 +116,12 @@ func sumOutcomes(all []ClientOutcome) (sums []ClientOutcome) {
 	for _, o := range all {
 		counts[ClientOutcome{Client: o.Client, Outcome: o.Outcome, Code: o.Code}] += o.Count
 	}
+
 	for o, n := range counts {
 		o.Count = n
 		sums = append(sums, o)
 	}
+
 	rank := func(o ClientOutcome) (n int) {
 		if o.Client == LoadOther {
 			n++

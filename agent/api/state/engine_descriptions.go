@@ -144,8 +144,10 @@ func (d EngineDescription) writtenInGo() EngineDescription {
 // Description returns a copy of the engine's description, or the zero value if the engine is unknown.
 func (e Engine) Description() EngineDescription {
 	d := descriptions[e]
-	d.SystemSchemas, d.FatalFaults = slices.Clone(d.SystemSchemas), maps.Clone(d.FatalFaults)
-	d.RecoversFrom, d.DamagingFaults = slices.Clone(d.RecoversFrom), maps.Clone(d.DamagingFaults)
+	d.SystemSchemas = slices.Clone(d.SystemSchemas)
+	d.FatalFaults = maps.Clone(d.FatalFaults)
+	d.RecoversFrom = slices.Clone(d.RecoversFrom)
+	d.DamagingFaults = maps.Clone(d.DamagingFaults)
 	d.RecoversOnTemporaryFiles = slices.Clone(d.RecoversOnTemporaryFiles)
 	return d
 }

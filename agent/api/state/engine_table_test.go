@@ -39,7 +39,8 @@ func engineNames(include func(EngineTraits) bool) []string {
 func anyEngine(EngineTraits) bool { return true }
 
 func TestEngineRowsAreComplete(t *testing.T) {
-	require.ElementsMatch(t, submatches(`Engine = "(.+)"`, readFile(t, "engine_table.go")), engineNames(anyEngine), "each constant needs a row")
+	require.ElementsMatch(t, submatches(`Engine = "(.+)"`, readFile(t, "engine_table.go")), engineNames(anyEngine),
+		"each constant needs a row")
 	for _, row := range engineTable {
 		t.Run(string(row.facts.Engine), func(t *testing.T) {
 			require.NotZero(t, row.Port, "set Port")
@@ -51,6 +52,7 @@ func TestEngineRowsAreComplete(t *testing.T) {
 				require.Equal(t, row.facts.Wire, row.Dialect.Wire(), "Dialect uses another protocol")
 				require.Equal(t, row.Dialect, row.Dialect.Traits().Dialect, "Dialect must name the engine that defines it")
 			}
+
 			if row.QuotedStrings {
 				require.Equal(t, WirePostgreSQL, row.facts.Wire, "QuotedStrings selects the PostgreSQL lexer")
 			}
@@ -70,6 +72,7 @@ func TestAnExecutableMeansOneEngine(t *testing.T) {
 			owner[name] = row.facts.Engine
 		}
 	}
+
 	for _, row := range engineTable {
 		for _, name := range row.SharedExecutables {
 			require.Contains(t, owner, name, "%s: no scan would find it", row.facts.Engine)
@@ -81,7 +84,8 @@ func TestAnExecutableMeansOneEngine(t *testing.T) {
 func TestEngineTableMatchesTheCRD(t *testing.T) {
 	const file = "controller/api/v1alpha1/databasepolicy.go"
 	source := readFile(t, "../../../"+file)
-	require.Equal(t, []string{strings.Join(engineNames(anyEngine), ";")}, submatches(`Enum=(.+)\ntype Engine `, source), "update the enum in %s", file)
+	require.Equal(t, []string{strings.Join(engineNames(anyEngine), ";")}, submatches(`Enum=(.+)\ntype Engine `, source),
+		"update the enum in %s", file)
 
 	// Each key is the start of a validation rule's message.
 	want := map[string]func(EngineTraits) bool{

@@ -107,7 +107,8 @@ func Engines() []EngineFacts {
 // Traits returns a copy of the engine's row, or the zero value if the engine is unknown.
 func (e Engine) Traits() EngineTraits {
 	t := e.row()
-	t.Executables, t.SharedExecutables = slices.Clone(t.Executables), slices.Clone(t.SharedExecutables)
+	t.Executables = slices.Clone(t.Executables)
+	t.SharedExecutables = slices.Clone(t.SharedExecutables)
 	return t
 }
 

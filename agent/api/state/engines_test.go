@@ -18,11 +18,13 @@ func TestEveryEngineHasOneRow(t *testing.T) {
 			require.Contains(t, []Wire{WirePostgreSQL, WireMySQL, WireRedis, WireMongoDB}, f.Wire, f.Engine)
 			require.Contains(t, []Support{Certified, Compatible}, f.Support, f.Engine)
 		}
+
 		require.Equal(t, f.Wire, f.Engine.Wire())
 		got, ok := f.Engine.Facts()
 		require.True(t, ok)
 		require.Equal(t, f, got)
 	}
+
 	for engine, wire := range map[Engine]Wire{
 		OpenGauss: WirePostgreSQL, TDSQLPG: WirePostgreSQL, TDSQL: WireMySQL, OceanBase: WireMySQL,
 		Valkey: WireRedis, FerretDB: WireMongoDB,
@@ -41,6 +43,8 @@ func TestAnUnknownEngineHasNoProtocol(t *testing.T) {
 func TestTheTableOfEnginesCannotBeChangedFromOutside(t *testing.T) {
 	Engines()[0].Wire = "x"
 	require.Equal(t, WirePostgreSQL, Engines()[0].Wire)
-	MariaDB.Traits().Executables[0], MariaDB.Traits().SharedExecutables[0], MariaDB.LogFolders()[0] = "x", "x", "x"
+	MariaDB.Traits().Executables[0] = "x"
+	MariaDB.Traits().SharedExecutables[0] = "x"
+	MariaDB.LogFolders()[0] = "x"
 	require.NotContains(t, slices.Concat(MariaDB.Traits().Executables, MariaDB.Traits().SharedExecutables, MariaDB.LogFolders()), "x")
 }

@@ -49,13 +49,15 @@ type LogCount struct {
 
 // Plus combines l with the next interval.
 func (l ErrorLog) Plus(next ErrorLog) ErrorLog {
-	l.Read, l.SkippedBytes = l.Read || next.Read, l.SkippedBytes+next.SkippedBytes
+	l.Read = l.Read || next.Read
+	l.SkippedBytes = l.SkippedBytes + next.SkippedBytes
 	if next.Read || next.Unread != "" {
 		l.Unread = next.Unread
 	}
 	if len(next.Counts) == 0 {
 		return l
 	}
+
 	sum := slices.Clone(l.Counts)
 	for _, c := range next.Counts {
 		if i := slices.IndexFunc(sum, func(x LogCount) bool { return x.Class == c.Class }); i >= 0 {
@@ -64,6 +66,7 @@ func (l ErrorLog) Plus(next ErrorLog) ErrorLog {
 			sum = append(sum, c)
 		}
 	}
+
 	l.Counts = sum
 	return l
 }

@@ -7,7 +7,8 @@ const (
 	// ThrottledAbove is a share of the CPU demand.
 	ThrottledAbove = 0.1
 	// ContendedAbove is a share of the runnable time, and ContendedThreads an average number of waiting threads.
-	ContendedAbove, ContendedThreads = 0.3, 0.1
+	ContendedAbove   = 0.3
+	ContendedThreads = 0.1
 	// DiskBoundAbove is a share of the interval.
 	DiskBoundAbove = 0.2
 
@@ -73,6 +74,7 @@ func (v Interval) Plus(next Interval) Interval {
 	if v.HasCgroup != next.HasCgroup || v.HasStatements != next.HasStatements {
 		return next // rates over both would be too low
 	}
+
 	next.Length += v.Length
 	next.CPU += v.CPU
 	next.ThrottledTime += v.ThrottledTime
@@ -84,6 +86,7 @@ func (v Interval) Plus(next Interval) Interval {
 		next.Elapsed = next.Active().Plus(v.Active())
 		next.HasLong = true
 	}
+
 	next.Time = next.Time.Plus(v.Time)
 	return next
 }
@@ -98,7 +101,8 @@ func (v Interval) Active() TimeSplit {
 
 // Finished returns the interval with the whole time of the statements that ended in it, for figures per call.
 func (v Interval) Finished() Interval {
-	v.HasLong, v.Elapsed = false, TimeSplit{}
+	v.HasLong = false
+	v.Elapsed = TimeSplit{}
 	return v
 }
 
@@ -183,11 +187,13 @@ func (v Interval) Waits() TimeSplit {
 	if !v.Estimated() {
 		return t
 	}
+
 	// IOTime adds up parallel requests, also those for which no statement waits.
 	maxDisk := max(v.Length, t.Unattributed)
 	if v.HasPressure {
 		maxDisk = time.Duration(v.Load(v.IOStall) * float64(maxDisk))
 	}
+
 	counted := TimeSplit{
 		CPU:      max(0, v.CPU-t.CPU),
 		RunQueue: max(0, max(v.RunDelay, v.ThrottledTime)-t.RunQueue),
@@ -199,6 +205,7 @@ func (v Interval) Waits() TimeSplit {
 	if v.Saturated() {
 		counted.RunQueue += max(0, t.Unattributed-counted.Total())
 	}
+
 	t.Unattributed = max(0, t.Unattributed-counted.Total())
 	return t.Plus(counted)
 }
@@ -206,7 +213,8 @@ func (v Interval) Waits() TimeSplit {
 // WithQueuedForCPU moves a share of the queued time to RunQueue. See Interval.QueuedForCPU.
 func (t TimeSplit) WithQueuedForCPU(share float64) TimeSplit {
 	part := time.Duration(share * float64(t.Queued))
-	t.RunQueue, t.Queued = t.RunQueue+part, t.Queued-part
+	t.RunQueue = t.RunQueue + part
+	t.Queued = t.Queued - part
 	return t
 }
 

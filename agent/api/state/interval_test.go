@@ -18,7 +18,9 @@ func TestQueuedTimeFollowsItsCause(t *testing.T) {
 		"throttled":                             {Interval{CPU: 10, ThrottledTime: 10, Time: TimeSplit{CPU: 10}}, 100},
 		"a thread that wakes up late":           {Interval{CPU: 10, RunDelay: 50, Time: TimeSplit{CPU: 10}}, 50},
 	} {
-		c.v.Length, c.v.HasCgroup, c.v.Time.Queued = 100, true, 100
+		c.v.Length = 100
+		c.v.HasCgroup = true
+		c.v.Time.Queued = 100
 		require.Equal(t, c.want, c.v.Waits().RunQueue, name)
 		require.Equal(t, c.v.Time.Total(), c.v.Waits().Total(), name)
 	}

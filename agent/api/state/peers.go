@@ -41,13 +41,15 @@ func (t PeerTraffic) Plus(next PeerTraffic) PeerTraffic {
 	if len(next.Peers) == 0 {
 		return t
 	}
+
 	var peers []Peer
 	index := map[netip.Addr]int{}
 	for _, list := range [][]Peer{t.Peers, next.Peers} {
 		for _, p := range list {
 			i, ok := index[p.Address]
 			if !ok {
-				index[p.Address], peers = len(peers), append(peers, p)
+				index[p.Address] = len(peers)
+				peers = append(peers, p)
 				continue
 			}
 			peers[i].RoundTripSum += p.RoundTripSum
@@ -56,6 +58,7 @@ func (t PeerTraffic) Plus(next PeerTraffic) PeerTraffic {
 			peers[i].Connections = max(peers[i].Connections, p.Connections)
 		}
 	}
+
 	t.Peers = peers
 	return t
 }
@@ -68,6 +71,7 @@ func (t PeerTraffic) Slowest() PeerTraffic {
 	if len(t.Peers) <= maxPeers {
 		return t
 	}
+
 	sorted := slices.SortedStableFunc(slices.Values(t.Peers), func(a, b Peer) int {
 		return cmp.Compare(b.RoundTrip(), a.RoundTrip())
 	})
@@ -83,6 +87,7 @@ func (t PeerTraffic) Slowest() PeerTraffic {
 		rest.Connections += p.Connections
 		rest.Retransmissions += p.Retransmissions
 	}
+
 	t.Peers = append(t.Peers, rest)
 	return t
 }

@@ -17,6 +17,7 @@ func (in *Instance) ClientPorts() []uint16 {
 	if in.ClientPort != 0 {
 		return []uint16{in.ClientPort}
 	}
+
 	row := in.Engine.row()
 	ports := slices.DeleteFunc(slices.Clone(in.Ports), func(p uint16) bool {
 		return slices.Contains(row.otherPorts, p) ||

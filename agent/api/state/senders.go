@@ -29,9 +29,11 @@ func AddSender(all []Sender, s Sender) []Sender {
 			rarest = i
 		}
 	}
+
 	if len(all) < maxSenders {
 		return append(all, s)
 	}
+
 	all[rarest] = s
 	return all
 }

@@ -167,12 +167,14 @@ func AddAccess(events []AccessEvent, e AccessEvent) []AccessEvent {
 		switch x := &events[i]; {
 		case x.Kind != e.Kind || x.Rule != e.Rule:
 		case x.Session == e.Session:
-			x.Last, x.Count = e.Last, x.Count+e.Count
+			x.Last = e.Last
+			x.Count = x.Count + e.Count
 			return events
 		default:
 			named++
 		}
 	}
+
 	if named >= maxAccessEvents && e.Session != (Session{}) {
 		e.Session = Session{}
 		return AddAccess(events, e)

@@ -459,6 +459,7 @@ func (s *Snapshot) Find(ref string) (*InstanceStatus, error) {
 		}
 		known = append(known, in.ID)
 	}
+
 	switch len(found) {
 	case 1:
 		return found[0], nil
@@ -468,10 +469,12 @@ func (s *Snapshot) Find(ref string) (*InstanceStatus, error) {
 		}
 		return nil, fmt.Errorf("%w %q: this node has %s", ErrUnknownInstance, ref, strings.Join(known, ", "))
 	}
+
 	var ids []string
 	for _, in := range found {
 		ids = append(ids, in.ID)
 	}
+
 	slices.Sort(ids)
 	return nil, fmt.Errorf("%w: %d instances are named %q; use one of the ids %s", ErrAmbiguous, len(ids), ref, strings.Join(ids, ", "))
 }

@@ -40,13 +40,19 @@ func (t Template) Plus(more Template) Template { return t.add(more, 1) }
 
 func (t Template) add(o Template, sign time.Duration) Template {
 	n := uint64(sign)
-	t.Calls, t.Statements = t.Calls+n*o.Calls, t.Statements+n*o.Statements
-	t.Commits, t.Rollbacks = t.Commits+n*o.Commits, t.Rollbacks+n*o.Rollbacks
-	t.Busy, t.Idle = t.Busy+sign*o.Busy, t.Idle+sign*o.Idle
+	t.Calls = t.Calls + n*o.Calls
+	t.Statements = t.Statements + n*o.Statements
+	t.Commits = t.Commits + n*o.Commits
+	t.Rollbacks = t.Rollbacks + n*o.Rollbacks
+	t.Busy = t.Busy + sign*o.Busy
+	t.Idle = t.Idle + sign*o.Idle
 	t.Steps = slices.Clone(t.Steps) // snapshots share them
 	for i := range min(len(t.Steps), len(o.Steps)) {
-		s, x := &t.Steps[i], o.Steps[i]
-		s.Calls, s.Busy, s.Idle = s.Calls+n*x.Calls, s.Busy+sign*x.Busy, s.Idle+sign*x.Idle
+		s := &t.Steps[i]
+		x := o.Steps[i]
+		s.Calls = s.Calls + n*x.Calls
+		s.Busy = s.Busy + sign*x.Busy
+		s.Idle = s.Idle + sign*x.Idle
 	}
 	return t
 }

@@ -112,6 +112,7 @@ func (u Unread) Gaps(requests uint64, engine Engine) []Gap {
 		// The wait of a blocking command, such as BLPOP, cannot be distinguished from execution time.
 		unknown = "errors, logins, digests and blocking waits"
 	}
+
 	if 2*u.Paused > u.Encrypted {
 		add(u.Encrypted, "errors and logins", "TLS is sampled, so digest counts are estimates", gapTLSSampled)
 	} else {
@@ -122,6 +123,7 @@ func (u Unread) Gaps(requests uint64, engine Engine) []Gap {
 	} else {
 		add(u.Compressed, "errors and digests", "compressed", gapCompressed)
 	}
+
 	if fraction(u.Textless, requests) >= UnreadLimit {
 		add(u.Textless, "digests", "prepared before the agent started, or not sampled", gapPrepared)
 	}
@@ -174,26 +176,32 @@ type unreadReading struct {
 // Update takes the current counters and returns the cumulative total. With digestsOff, requests without
 // text do not count as unread.
 func (c *UnreadCounter) Update(wire Wire, operations []Operation, digests []Digest, digestsOff bool) Unread {
-	now, old := readUnread(operations, digests), c.last
+	now := readUnread(operations, digests)
+	old := c.last
 	c.last = now
-	unclassified, unsampled := increase(now.unclassified, old.unclassified), increase(now.unsampled, old.unsampled)
+	unclassified := increase(now.unclassified, old.unclassified)
+	unsampled := increase(now.unsampled, old.unsampled)
 	step := Unread{Encrypted: increase(now.encrypted, old.encrypted), Textless: unsampled}
 	switch wire {
 	case WireMySQL:
 		step.Compressed = min(unclassified, unsampled)
 		step.Textless -= step.Compressed
 	case WireMongoDB:
-		none, plain := increase(now.none, old.none), increase(now.plainCommands, old.plainCommands)
+		none := increase(now.none, old.none)
+		plain := increase(now.plainCommands, old.plainCommands)
 		step.Compressed = min(unclassified, none-min(none, plain))
 	}
+
 	// Digests count the statements of a pipeline one by one, but Unread is a share of requests.
-	requests, statements := increase(now.requests, old.requests), increase(now.statements, old.statements)
+	requests := increase(now.requests, old.requests)
+	statements := increase(now.statements, old.statements)
 	if statements > requests {
 		step.Textless = uint64(math.Ceil(float64(step.Textless) * float64(requests) / float64(statements)))
 	}
 	if digestsOff {
 		step.Textless = 0
 	}
+
 	c.total = c.total.Plus(step)
 	return c.total
 }
@@ -214,6 +222,7 @@ func readUnread(operations []Operation, digests []Digest) (r unreadReading) {
 			r.plainCommands += o.Count
 		}
 	}
+
 	for i := range digests {
 		switch d := &digests[i]; d.ID {
 		case DigestUnsampled:

@@ -62,15 +62,24 @@ func activityOf(in *state.InstanceStatus) (a Activity) {
 	switch u := in.Usage; {
 	case u == nil:
 	case u.Network != nil:
-		a.HasNetwork, a.Retransmissions, a.Segments = true, u.Network.RetransmittedSegments, u.Network.SentSegments
+		a.HasNetwork = true
+		a.Retransmissions = u.Network.RetransmittedSegments
+		a.Segments = u.Network.SentSegments
 	case in.HostNetwork && u.Survey != nil && u.Survey.Connections != nil:
-		a.HasNetwork, a.Retransmissions = true, u.Survey.Connections.Retransmissions
+		a.HasNetwork = true
+		a.Retransmissions = u.Survey.Connections.Retransmissions
 	}
 	if in.Active != nil && len(in.Active.Counters) > 0 {
 		c := in.Active.Counters
-		a.HasEngine, a.CacheHits, a.CacheMisses = true, c[state.CacheHits], c[state.CacheMisses]
-		a.LogBytes, a.Checkpoints, a.Deadlocks = c[state.LogBytes], c[state.Checkpoints], c[state.Deadlocks]
-		a.TempBytes, a.TempFiles, a.RowsRead = c[state.TempBytes], c[state.TempFiles], c[state.RowsRead]
+		a.HasEngine = true
+		a.CacheHits = c[state.CacheHits]
+		a.CacheMisses = c[state.CacheMisses]
+		a.LogBytes = c[state.LogBytes]
+		a.Checkpoints = c[state.Checkpoints]
+		a.Deadlocks = c[state.Deadlocks]
+		a.TempBytes = c[state.TempBytes]
+		a.TempFiles = c[state.TempFiles]
+		a.RowsRead = c[state.RowsRead]
 	}
 	if u := in.Usage; u != nil && u.Group != nil {
 		a.HasDisk = len(u.Group.Disks) > 0
@@ -80,7 +89,8 @@ func activityOf(in *state.InstanceStatus) (a Activity) {
 		}
 	}
 	if in.Active != nil && in.Active.Commits != nil {
-		a.HasCommits, a.Commits = true, *in.Active.Commits
+		a.HasCommits = true
+		a.Commits = *in.Active.Commits
 	}
 	return a
 }
@@ -88,34 +98,43 @@ func activityOf(in *state.InstanceStatus) (a Activity) {
 func (a Activity) minus(old Activity, statements bool) (d Activity) {
 	d.RoundTrip = a.RoundTrip
 	if statements {
-		d.LoginTime, d.SentBytes = Increase(a.LoginTime, old.LoginTime), Increase(a.SentBytes, old.SentBytes)
-		d.Logins, d.FailedLogins = Increase(a.Logins, old.Logins), Increase(a.FailedLogins, old.FailedLogins)
-		d.Transactions, d.Rollbacks = Increase(a.Transactions, old.Transactions), Increase(a.Rollbacks, old.Rollbacks)
+		d.LoginTime = Increase(a.LoginTime, old.LoginTime)
+		d.SentBytes = Increase(a.SentBytes, old.SentBytes)
+		d.Logins = Increase(a.Logins, old.Logins)
+		d.FailedLogins = Increase(a.FailedLogins, old.FailedLogins)
+		d.Transactions = Increase(a.Transactions, old.Transactions)
+		d.Rollbacks = Increase(a.Rollbacks, old.Rollbacks)
 		d.TransactionTime = Increase(a.TransactionTime, old.TransactionTime)
 		d.Connections = a.Connections.minus(old.Connections)
 	}
 
 	d.HasNetwork = a.HasNetwork && old.HasNetwork
 	if d.HasNetwork {
-		d.Retransmissions, d.Segments = Increase(a.Retransmissions, old.Retransmissions), Increase(a.Segments, old.Segments)
+		d.Retransmissions = Increase(a.Retransmissions, old.Retransmissions)
+		d.Segments = Increase(a.Segments, old.Segments)
 	}
 
 	d.HasEngine = a.HasEngine && old.HasEngine
 	if d.HasEngine {
-		d.CacheHits, d.CacheMisses = Increase(a.CacheHits, old.CacheHits), Increase(a.CacheMisses, old.CacheMisses)
-		d.LogBytes, d.Checkpoints = Increase(a.LogBytes, old.LogBytes), Increase(a.Checkpoints, old.Checkpoints)
+		d.CacheHits = Increase(a.CacheHits, old.CacheHits)
+		d.CacheMisses = Increase(a.CacheMisses, old.CacheMisses)
+		d.LogBytes = Increase(a.LogBytes, old.LogBytes)
+		d.Checkpoints = Increase(a.Checkpoints, old.Checkpoints)
 		d.Deadlocks = Increase(a.Deadlocks, old.Deadlocks)
-		d.TempBytes, d.TempFiles = Increase(a.TempBytes, old.TempBytes), Increase(a.TempFiles, old.TempFiles)
+		d.TempBytes = Increase(a.TempBytes, old.TempBytes)
+		d.TempFiles = Increase(a.TempFiles, old.TempFiles)
 		d.RowsRead = Increase(a.RowsRead, old.RowsRead)
 	}
 
 	d.HasDisk = a.HasDisk && old.HasDisk
 	if d.HasDisk {
-		d.ReadBytes, d.WrittenBytes = Increase(a.ReadBytes, old.ReadBytes), Increase(a.WrittenBytes, old.WrittenBytes)
+		d.ReadBytes = Increase(a.ReadBytes, old.ReadBytes)
+		d.WrittenBytes = Increase(a.WrittenBytes, old.WrittenBytes)
 	}
 
 	if a.HasCommits && old.HasCommits {
-		d.HasCommits, d.Commits = true, Increase(a.Commits, old.Commits)
+		d.HasCommits = true
+		d.Commits = Increase(a.Commits, old.Commits)
 	}
 	return d
 }

@@ -20,6 +20,7 @@ func SchemaChanges(old, now *Sample) (all []state.Change) {
 			}
 		}
 	}
+
 	if unnamed > 0 {
 		all = append(all, state.Change{Time: now.Time, Kind: state.ChangeDDL, Detail: "a statement outside the top digests"})
 	}
@@ -32,6 +33,7 @@ func JoinChanges(all, next []state.Change) []state.Change {
 	if len(next) == 0 {
 		return all
 	}
+
 	var kept []state.Change
 	count := map[state.ChangeKind]int{}
 	for _, c := range slices.Backward(slices.Concat(all, next)) {
@@ -41,6 +43,7 @@ func JoinChanges(all, next []state.Change) []state.Change {
 			count[c.Kind]++
 		}
 	}
+
 	slices.Reverse(kept)
 	return kept
 }

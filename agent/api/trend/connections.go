@@ -20,10 +20,12 @@ func connectionCountsOf(s *state.Statements) (c ConnectionCounts) {
 	if s == nil || s.Outcomes == nil {
 		return c
 	}
+
 	results := map[state.ConnectionResult]uint64{}
 	for _, o := range s.Outcomes.Ended {
 		results[o.Result] += o.Count
 	}
+
 	return ConnectionCounts{
 		Known: true, Accepted: s.Outcomes.Accepted, Closed: results[state.ResultClosed], Unused: results[state.ResultUnused],
 		TLSFailed: results[state.ResultTLSFailed], Refused: results[state.ResultRefused], Dropped: results[state.ResultDropped],
@@ -90,6 +92,7 @@ func (s *Summary) UnseenShare() float64 {
 	if c.UnaccountedBytes < scanBytes {
 		c.UnaccountedBytes = 0
 	}
+
 	coverage, known := state.Traffic{
 		SeenBytes: s.SeenBytes, SocketBytes: s.SocketBytes, AuditedBytes: c.AuditedBytes, UnaccountedBytes: c.UnaccountedBytes,
 	}.Coverage()

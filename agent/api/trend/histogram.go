@@ -66,6 +66,7 @@ func (h Histogram) Quantile(q float64) time.Duration {
 	if count == 0 || h.Schema > maxSchema || h.Schema < -maxSchema/2 {
 		return 0
 	}
+
 	rank := min(max(q, 0), 1) * count
 	width := math.Exp2(-float64(h.Schema))
 	var below, last float64

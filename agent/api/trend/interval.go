@@ -15,7 +15,9 @@ func (s *Summary) Interval() state.Interval {
 		HasPressure: s.Waits[IO].Known, IOStall: s.Waits[IO].Total,
 	}
 	if s.CPU.Known {
-		v.HasCgroup, v.CPU, v.ThrottledTime = true, s.CPU.Total, s.Waits[Throttled].Total
+		v.HasCgroup = true
+		v.CPU = s.CPU.Total
+		v.ThrottledTime = s.Waits[Throttled].Total
 		v.UsableMillicores = s.Limits.UsableMillicores
 	}
 	return v
@@ -25,17 +27,24 @@ func (s *Summary) Interval() state.Interval {
 func (s *Summary) withoutProbe(old, now *Sample, took Histogram) {
 	const maxFirstCalls = 100
 	for _, id := range now.probeDigests {
-		before, d := old.Digest(id), now.Digest(id)
+		before := old.Digest(id)
+		d := now.Digest(id)
 		if before.ID == "" && d.Calls > maxFirstCalls { // most of them precede old
 			continue
 		}
+
 		c := d.Counts.minus(before.Counts)
 		load := c.setLoad(before.LoadSplit, d.LoadSplit)
 		t := &s.Total
 		active := Reduced(t.Active(), c.Active())
-		t.Calls, t.Errors, t.Rows = Reduced(t.Calls, c.Calls), Reduced(t.Errors, c.Errors), Reduced(t.Rows, c.Rows)
-		t.Busy, t.Abandoned = Reduced(t.Busy, c.Busy), Reduced(t.Abandoned, c.Abandoned)
-		t.Unfinished, t.Time, s.LoadSplit = active-t.Busy, t.Time.Minus(c.Time), s.LoadSplit.Minus(load)
+		t.Calls = Reduced(t.Calls, c.Calls)
+		t.Errors = Reduced(t.Errors, c.Errors)
+		t.Rows = Reduced(t.Rows, c.Rows)
+		t.Busy = Reduced(t.Busy, c.Busy)
+		t.Abandoned = Reduced(t.Abandoned, c.Abandoned)
+		t.Unfinished = active - t.Busy
+		t.Time = t.Time.Minus(c.Time)
+		s.LoadSplit = s.LoadSplit.Minus(load)
 		took.remove(d.Histogram.minus(before.Histogram))
 	}
 }

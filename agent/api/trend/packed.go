@@ -82,12 +82,17 @@ func (k *Packer) Pack(s Summary) *PackedStep {
 	if k.strings == nil || len(k.strings.all) >= maxStrings {
 		k.strings = &stringTable{}
 	}
+
 	p := &PackedStep{Start: s.Start, length: s.Length, strings: k.strings, numbers: make([]byte, 0, k.size)}
 	// The long lists follow the totals, so that a reader can stop before them.
 	lists := Summary{Digests: s.Digests, Templates: s.Templates, NamedLoad: s.NamedLoad, Supplies: s.Supplies, Clients: s.Clients}
 	s.Clients = nil
-	s.Digests, s.Templates, s.NamedLoad, s.Supplies = nil, nil, nil, nil
-	s.Start, s.Length = time.Time{}, 0
+	s.Digests = nil
+	s.Templates = nil
+	s.NamedLoad = nil
+	s.Supplies = nil
+	s.Start = time.Time{}
+	s.Length = 0
 	part := reflect.ValueOf(&s).Elem()
 	p.write(&summaryLayout, part)
 	s = lists
@@ -160,7 +165,8 @@ func AppendUnpacked(all []Summary, steps ...*PackedStep) []Summary {
 
 func (p *PackedStep) AppendTo(all []Summary, withLists bool) []Summary {
 	all = append(all, Summary{Start: p.Start, Length: p.length})
-	u, s := unpacker{PackedStep: *p}, reflect.ValueOf(&all[len(all)-1]).Elem()
+	u := unpacker{PackedStep: *p}
+	s := reflect.ValueOf(&all[len(all)-1]).Elem()
 	u.read(&summaryLayout, s)
 	if withLists {
 		u.read(&summaryLayout, s)

@@ -77,10 +77,16 @@ func (c Counts) minus(old Counts) Counts {
 	if c.Calls < old.Calls {
 		return c
 	}
+
 	return Counts{
-		Calls: c.Calls - old.Calls, Errors: Increase(c.Errors, old.Errors), Rows: Increase(c.Rows, old.Rows), Busy: Increase(c.Busy, old.Busy),
-		Batched: Increase(c.Batched, old.Batched), Abandoned: Increase(c.Abandoned, old.Abandoned), Time: c.Time.Since(old.Time),
-		Idle: Increase(c.Idle, old.Idle),
+		Calls:     c.Calls - old.Calls,
+		Errors:    Increase(c.Errors, old.Errors),
+		Rows:      Increase(c.Rows, old.Rows),
+		Busy:      Increase(c.Busy, old.Busy),
+		Batched:   Increase(c.Batched, old.Batched),
+		Abandoned: Increase(c.Abandoned, old.Abandoned),
+		Time:      c.Time.Since(old.Time),
+		Idle:      Increase(c.Idle, old.Idle),
 	}
 }
 
@@ -150,14 +156,20 @@ func (g Gauges) PoolUsed() int32 { return g.PoolSize - g.PoolUnused }
 // Highest returns the maximum of each field, and of PoolUsed.
 func (g Gauges) Highest(o Gauges) Gauges {
 	return Gauges{
-		InFlight: max(g.InFlight, o.InFlight), OpenTransactions: max(g.OpenTransactions, o.OpenTransactions),
-		Connections: max(g.Connections, o.Connections), OldestInFlight: max(g.OldestInFlight, o.OldestInFlight),
+		InFlight:          max(g.InFlight, o.InFlight),
+		OpenTransactions:  max(g.OpenTransactions, o.OpenTransactions),
+		Connections:       max(g.Connections, o.Connections),
+		OldestInFlight:    max(g.OldestInFlight, o.OldestInFlight),
 		OldestTransaction: max(g.OldestTransaction, o.OldestTransaction),
-		Blocked:           max(g.Blocked, o.Blocked), OldestBlocked: max(g.OldestBlocked, o.OldestBlocked), OldestAtWork: max(g.OldestAtWork, o.OldestAtWork),
-		Encrypted: max(g.Encrypted, o.Encrypted), RemotePlain: max(g.RemotePlain, o.RemotePlain),
-		PoolSize: max(g.PoolSize, o.PoolSize), PoolWaiting: max(g.PoolWaiting, o.PoolWaiting),
-		Unaccepted: max(g.Unaccepted, o.Unaccepted),
-		PoolUnused: max(g.PoolSize, o.PoolSize) - max(g.PoolUsed(), o.PoolUsed()),
+		Blocked:           max(g.Blocked, o.Blocked),
+		OldestBlocked:     max(g.OldestBlocked, o.OldestBlocked),
+		OldestAtWork:      max(g.OldestAtWork, o.OldestAtWork),
+		Encrypted:         max(g.Encrypted, o.Encrypted),
+		RemotePlain:       max(g.RemotePlain, o.RemotePlain),
+		PoolSize:          max(g.PoolSize, o.PoolSize),
+		PoolWaiting:       max(g.PoolWaiting, o.PoolWaiting),
+		Unaccepted:        max(g.Unaccepted, o.Unaccepted),
+		PoolUnused:        max(g.PoolSize, o.PoolSize) - max(g.PoolUsed(), o.PoolUsed()),
 	}
 }
 
@@ -304,12 +316,14 @@ func UsageBetween(before, after *state.Usage) Summary {
 
 		s.usage(u)
 		if u.Group != nil {
-			s.CPU, s.Waits[Throttled] = Meter{true, u.Group.CPU.Usage}, Meter{true, u.Group.CPU.Throttled}
+			s.CPU = Meter{true, u.Group.CPU.Usage}
+			s.Waits[Throttled] = Meter{true, u.Group.CPU.Throttled}
 		}
 
 		return s
 	}
-	old, now := read(before), read(after)
+	old := read(before)
+	now := read(after)
 	return Between(&old, &now, 0)
 }
 
@@ -360,7 +374,10 @@ func (l Losses) plus(o Losses) Losses {
 }
 
 // The operation names of logins, which do not count as statements, and of schema changes.
-const auth, ddl = "auth", "ddl"
+const (
+	auth = "auth"
+	ddl  = "ddl"
+)
 
 // operationSchema is the schema of state.Operation.Native.
 const operationSchema = 3
@@ -371,10 +388,12 @@ func GaugesOf(in *state.InstanceStatus) Gauges {
 	if st == nil {
 		return listedGauges(in.Sessions)
 	}
+
 	var pool state.Gateway
 	if in.Gateway != nil {
 		pool = *in.Gateway
 	}
+
 	return Gauges{
 		PoolSize: int32(pool.Connections()), PoolWaiting: int32(pool.Waiting), Unaccepted: int32(pool.Unaccepted),
 		PoolUnused: int32(pool.Unused),
@@ -392,8 +411,10 @@ func TotalsOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
 		Gauges: GaugesOf(in), Histogram: Histogram{Schema: operationSchema},
 	}
 	if in.Active != nil {
-		out.Replication, out.probeDigests = replicationOf(in.Active), in.Active.Digests
+		out.Replication = replicationOf(in.Active)
+		out.probeDigests = in.Active.Digests
 	}
+
 	out.Replication.SeemsReplica = in.Declared != nil && in.Declared.Role == state.RoleReplica ||
 		in.Usage != nil && in.Usage.Survey != nil && in.Usage.Survey.Standby
 	// If reading the statements failed, in.Operations may be incomplete, so ignore it.
@@ -450,7 +471,9 @@ func withChangedDigests(old, now Sample) (Sample, Sample) {
 			changed = append(changed, [2]*state.Digest{before, d})
 		}
 	}
-	old.Digests, now.Digests = make([]Digest, 0, len(changed)), make([]Digest, 0, len(changed))
+
+	old.Digests = make([]Digest, 0, len(changed))
+	now.Digests = make([]Digest, 0, len(changed))
 	for _, pair := range changed {
 		if pair[0] != nil {
 			old.Digests = append(old.Digests, wholeDigestOf(pair[0]))
@@ -464,11 +487,14 @@ func withChangedDigests(old, now Sample) (Sample, Sample) {
 func StepSampleOf(s *state.Snapshot, in *state.InstanceStatus) Sample {
 	out := TotalsOf(s, in)
 	out.Time = s.Time.Round(0) // steps are stored, so they use only the wall clock
-	out.Lost, out.Lately, out.activity = LossesOf(s.Probe.Lost), latelyOf(in), activityOf(in)
+	out.Lost = LossesOf(s.Probe.Lost)
+	out.Lately = latelyOf(in)
+	out.activity = activityOf(in)
 	out.supplies = suppliesOf(s, in)
 	if in.Active != nil {
 		out.reported = in.Active.Errors
 	}
+
 	if in.Statements != nil {
 		out.distributions(in.Operations, in.Statements)
 	}
@@ -487,18 +513,23 @@ func replicationOf(a *state.Active) Replication {
 		return p.Kind != state.ProbeWrite && p.Err != ""
 	})
 	if a.Up != nil {
-		r.Answers, r.Down = *a.Up, !*a.Up
+		r.Answers = *a.Up
+		r.Down = !*a.Up
 	}
+
 	r.ReadOnly = a.ReadOnly != nil && *a.ReadOnly
 	if a.Synchronous != nil {
-		r.Synchronous, r.Asynchronous = *a.Synchronous, !*a.Synchronous
+		r.Asynchronous = !*a.Synchronous
+		r.Synchronous = *a.Synchronous
 	}
 	if r.Stopped {
 		r.StopReason = a.Note
 		return r
 	}
+
 	if a.Lag != nil {
-		r.Known, r.Delay = true, *a.Lag
+		r.Known = true
+		r.Delay = *a.Lag
 	}
 	if a.HeartbeatAge != nil {
 		r.Silence = max(0, *a.HeartbeatAge-2*a.HeartbeatPeriod)
@@ -525,16 +556,24 @@ func (s *Sample) operations(all []state.Operation) {
 }
 
 func (s *Sample) statements(st *state.Statements) {
-	s.Statements, s.Unread, s.LoadSplit = true, st.Unread, st.Load
-	s.SeenBytes, s.SocketBytes = st.Traffic.SeenBytes, st.Traffic.SocketBytes
-	s.Total.Abandoned, s.Total.Time, s.Total.Idle, s.Running = st.Abandoned, st.Time, st.Idle, st.Running
+	s.Statements = true
+	s.Unread = st.Unread
+	s.LoadSplit = st.Load
+	s.SeenBytes = st.Traffic.SeenBytes
+	s.SocketBytes = st.Traffic.SocketBytes
+	s.Total.Abandoned = st.Abandoned
+	s.Total.Time = st.Time
+	s.Total.Idle = st.Idle
+	s.Running = st.Running
 	if x := st.TLSText; x != nil && x.State == state.TLSTextSampled {
 		s.TLSShare = x.Share
 	}
+
 	s.Waits[Client] = Meter{true, st.Traffic.Blocked}
 	if len(s.probeDigests) == 0 {
 		return
 	}
+
 	for i := range st.Digests {
 		if d := &st.Digests[i]; slices.Contains(s.probeDigests, d.ID) {
 			s.Digests = append(s.Digests, digestOf(d))
@@ -566,7 +605,8 @@ func (s *Sample) distributions(operations []state.Operation, st *state.Statement
 			s.Histogram.add(o.Native)
 		}
 	}
-	s.Templates, s.listed = st.Templates, st.Digests
+	s.Templates = st.Templates
+	s.listed = st.Digests
 	s.Codes = make(map[string]uint64, len(st.Errors))
 	for _, e := range st.Errors {
 		s.Codes[e.Code] += e.Count
@@ -580,7 +620,8 @@ func (s *Sample) resources(in *state.InstanceStatus) {
 	s.Limits.LocalShare, s.Limits.LocalKnown = in.LocalShare()
 	s.Limits.LocalWithCache = s.Limits.LocalKnown && in.Cgroup.Version == 1
 	s.CPU = Meter{true, r.CPUUsage}
-	s.OOMKills, s.PodOOMKills = r.OOMKills, r.PodOOMKills
+	s.OOMKills = r.OOMKills
+	s.PodOOMKills = r.PodOOMKills
 	s.Waits[Throttled] = Meter{true, r.CPUThrottled}
 }
 
@@ -593,9 +634,11 @@ func (s *Sample) usage(u *state.Usage) {
 		s.Waits[IO] = Meter{true, g.Pressure.IO.Some}
 		s.Waits[Memory] = Meter{true, g.Pressure.Memory.Some}
 	}
+
 	for _, o := range u.IO {
 		l := s.latencyOf(o.Name)
-		l.Known, l.Histogram.Schema = true, operationSchema
+		l.Known = true
+		l.Histogram.Schema = operationSchema
 		l.Count += o.Count
 		l.Sum += o.Sum
 	}

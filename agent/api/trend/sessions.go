@@ -69,18 +69,23 @@ func (s SessionSummary) Plus(next SessionSummary) SessionSummary {
 	if a, b := s.Oldest, next.Oldest; a == nil || b != nil && b.TransactionAge >= a.TransactionAge {
 		s.Oldest = b
 	}
+
 	s.Unread = OlderUnread(s.Unread, next.Unread)
 	if len(next.Advisory) >= len(s.Advisory) {
 		s.Advisory = next.Advisory
 	}
-	s.Standby, s.Senders = cmp.Or(next.Standby, s.Standby), slices.Clone(s.Senders)
+
+	s.Standby = cmp.Or(next.Standby, s.Standby)
+	s.Senders = slices.Clone(s.Senders)
 	for _, x := range next.Senders {
 		s.Senders = state.AddSender(s.Senders, x)
 	}
+
 	s.Holders = s.joinHolders(next)
 	if len(next.Ended) > 0 {
 		s.Ended = state.TopOutcomes(maxOutcomes, s.Ended, next.Ended)
 	}
+
 	for _, task := range next.Tasks {
 		if !slices.Contains(s.Tasks, task) {
 			s.Tasks = append(slices.Clip(s.Tasks), task)
@@ -89,7 +94,10 @@ func (s SessionSummary) Plus(next SessionSummary) SessionSummary {
 	if len(next.Notes) > 0 {
 		s.Notes = next.Notes
 	}
-	s.Silent, s.Unreadable, s.Access = next.Silent, next.Unreadable, slices.Clone(s.Access)
+
+	s.Silent = next.Silent
+	s.Unreadable = next.Unreadable
+	s.Access = slices.Clone(s.Access)
 	for _, e := range next.Access {
 		s.Access = state.AddAccess(s.Access, e)
 	}

@@ -32,7 +32,8 @@ func (d *DigestSummary) join(next *DigestSummary) {
 		d.Load = new(d.Waits().Plus(next.Waits()))
 	}
 	d.Counts.add(next.Counts)
-	d.P99, d.Operation = max(d.P99, next.P99), cmp.Or(d.Operation, next.Operation)
+	d.P99 = max(d.P99, next.P99)
+	d.Operation = cmp.Or(d.Operation, next.Operation)
 }
 
 // Code is an error code and its number of occurrences.
@@ -158,22 +159,27 @@ func Between(old, now *Sample, digests int) Summary {
 	if out.Statements {
 		out.statements(old, now, digests)
 	}
+
 	if now.MainPID != old.MainPID {
 		out.Restarts = 1
 		out.OOMKills = PodKills(old, now)
 	}
+
 	// A recreated cgroup counts from zero, even if its counters already exceed the old values.
 	before := *old
 	if now.Cgroup != old.Cgroup {
-		before.CPU.Total, before.OOMKills = 0, 0
+		before.CPU.Total = 0
+		before.OOMKills = 0
 		for _, w := range []Wait{Throttled, IO, Memory} {
 			before.Waits[w].Total = 0
 		}
 	}
+
 	out.CPU = meter(before.CPU, now.CPU)
 	if old.Limits.Known && now.Limits.Known {
 		out.OOMKills = max(out.OOMKills, Increase(now.OOMKills, before.OOMKills))
 	}
+
 	for w := range out.Waits {
 		out.Waits[w] = meter(before.Waits[w], now.Waits[w])
 	}
@@ -182,6 +188,7 @@ func Between(old, now *Sample, digests int) Summary {
 	if !old.UsageTime.IsZero() && now.Lately != nil && now.Lately.Length > 0 && now.Lately.Length <= out.Length {
 		out.rescale(now.UsageTime.Sub(old.UsageTime))
 	}
+
 	out.Waits[Fsync] = Meter{out.Fsync.Known, out.Fsync.Sum}
 	return out
 }
@@ -201,31 +208,39 @@ func (s *Summary) rescale(over time.Duration) {
 	if over <= 0 {
 		return
 	}
+
 	by := s.Length.Seconds() / over.Seconds()
 	for w := range WaitCount {
 		if w.Sampled() {
 			s.Waits[w].Total = time.Duration(float64(s.Waits[w].Total) * by)
 		}
 	}
+
 	for _, q := range []*Quick{&s.Fsync, &s.Block} {
 		if q.Count > 0 {
 			count := max(1, uint64(math.Round(float64(q.Count)*by)))
-			q.Count, q.Sum = count, time.Duration(float64(q.Sum)*float64(count)/float64(q.Count))
+			q.Sum = time.Duration(float64(q.Sum) * float64(count) / float64(q.Count))
+			q.Count = count
 		}
 	}
 }
 
 func (s *Summary) statements(old, now *Sample, digests int) {
-	s.Total, s.Unread = now.Total.minus(old.Total), now.Unread.Since(old.Unread)
+	s.Total = now.Total.minus(old.Total)
+	s.Unread = now.Unread.Since(old.Unread)
 	s.LoadSplit = s.Total.setLoad(old.LoadSplit, now.LoadSplit)
 	took := now.Histogram.minus(old.Histogram)
 	s.withoutProbe(old, now, took)
-	s.P50, s.P99 = took.Quantile(0.5), took.Quantile(0.99)
-	s.SeenBytes, s.SocketBytes = Increase(now.SeenBytes, old.SeenBytes), Increase(now.SocketBytes, old.SocketBytes)
-	s.Codes, s.Running = topCodes(codesBetween(old.Codes, now.Codes)), slices.Clone(now.Running)
+	s.P50 = took.Quantile(0.5)
+	s.P99 = took.Quantile(0.99)
+	s.SeenBytes = Increase(now.SeenBytes, old.SeenBytes)
+	s.SocketBytes = Increase(now.SocketBytes, old.SocketBytes)
+	s.Codes = topCodes(codesBetween(old.Codes, now.Codes))
+	s.Running = slices.Clone(now.Running)
 	for i := range s.Running {
 		s.Running[i].Text = ""
 	}
+
 	if digests > 0 {
 		s.Digests = activeDigests(old, now)
 		s.keepHeaviest(old, now, digests)
@@ -254,6 +269,7 @@ func activeDigests(old, now *Sample) []DigestSummary {
 	for i := range old.Digests {
 		was[old.Digests[i].ID] = &old.Digests[i]
 	}
+
 	out := make([]DigestSummary, 0, len(now.Digests))
 	for i := range now.Digests {
 		d := &now.Digests[i]
@@ -261,11 +277,13 @@ func activeDigests(old, now *Sample) []DigestSummary {
 		if before == nil || d.Calls < before.Calls {
 			before = &Digest{}
 		}
+
 		c := d.Counts.minus(before.Counts)
 		load := c.setLoad(before.LoadSplit, d.LoadSplit)
 		if c.Calls == 0 && c.Unfinished <= 0 || slices.Contains(now.probeDigests, d.ID) {
 			continue
 		}
+
 		sum := DigestSummary{ID: d.ID, Operation: d.Operation, Counts: c, BeforeCalls: before.Timed(), BeforeBusy: before.Busy}
 		if c.Unfinished.Abs() >= time.Millisecond {
 			sum.Load = new(load)
@@ -277,9 +295,11 @@ func activeDigests(old, now *Sample) []DigestSummary {
 
 // keepHeaviest shortens the result of activeDigests, and adds the percentiles and templates.
 func (s *Summary) keepHeaviest(old, now *Sample, digests int) {
-	s.Digests, s.Templates = heaviest(s.Digests, digests), templatesBetween(old, now, digests)
+	s.Digests = heaviest(s.Digests, digests)
+	s.Templates = templatesBetween(old, now, digests)
 	for i := range s.Digests {
-		before, d := old.Digest(s.Digests[i].ID), now.Digest(s.Digests[i].ID)
+		before := old.Digest(s.Digests[i].ID)
+		d := now.Digest(s.Digests[i].ID)
 		if d.Calls < before.Calls {
 			before = Digest{}
 		}
@@ -343,18 +363,24 @@ func Merge(all []Summary, digests int) Summary {
 	if len(all) == 0 {
 		return Summary{}
 	}
+
 	out := all[0]
-	out.Digests, out.Codes = slices.Clone(out.Digests), slices.Clone(out.Codes)
-	out.NamedLoad, out.Templates = slices.Clone(out.NamedLoad), slices.Clone(out.Templates)
+	out.Digests = slices.Clone(out.Digests)
+	out.Codes = slices.Clone(out.Codes)
+	out.NamedLoad = slices.Clone(out.NamedLoad)
+	out.Templates = slices.Clone(out.Templates)
 	at := make(map[string]int, len(out.Digests))
 	for i, d := range out.Digests {
 		at[d.ID] = i
 	}
+
 	for i := range all[1:] {
 		out.join(&all[i+1], at)
 	}
+
 	out.NamedLoad = topLoad(out.NamedLoad, MaxNames)
-	out.Digests, out.Templates = heaviest(out.Digests, digests), topTemplates(out.Templates, digests)
+	out.Digests = heaviest(out.Digests, digests)
+	out.Templates = topTemplates(out.Templates, digests)
 	out.Codes = topCodes(out.Codes)
 	return out
 }
@@ -367,19 +393,24 @@ func (s *Summary) join(next *Summary, at map[string]int) {
 	s.Total.add(next.Total)
 	s.LoadSplit = s.LoadSplit.Plus(next.LoadSplit)
 	s.Unread = s.Unread.Plus(next.Unread)
-	s.P50, s.P99 = max(s.P50, next.P50), max(s.P99, next.P99)
+	s.P50 = max(s.P50, next.P50)
+	s.P99 = max(s.P99, next.P99)
 	s.Gauges = s.Gauges.Highest(next.Gauges)
 	if len(s.Running) == 0 || len(next.Running) > 0 && next.Running[0].Age >= s.Running[0].Age {
 		s.Running = next.Running
 	}
-	s.Limits, s.Replication = next.Limits, next.Replication
+
+	s.Limits = next.Limits
+	s.Replication = next.Replication
 	s.Supplies = joinSupplies(s.Supplies, next.Supplies)
 	s.CPU = s.CPU.plus(next.CPU)
 	s.OOMKills += next.OOMKills
 	for w := range s.Waits {
 		s.Waits[w] = s.Waits[w].plus(next.Waits[w])
 	}
-	s.Fsync, s.Block = s.Fsync.plus(next.Fsync), s.Block.plus(next.Block)
+
+	s.Fsync = s.Fsync.plus(next.Fsync)
+	s.Block = s.Block.plus(next.Block)
 	s.HungVolume.Unanswered = max(s.HungVolume.Unanswered, next.HungVolume.Unanswered)
 	s.HungVolume.Threads = max(s.HungVolume.Threads, next.HungVolume.Threads)
 	s.SeenBytes += next.SeenBytes
@@ -388,16 +419,20 @@ func (s *Summary) join(next *Summary, at map[string]int) {
 	s.PeerTraffic = s.PeerTraffic.Plus(next.PeerTraffic).Slowest()
 	s.Clients = joinClients(s.Clients, next.Clients)
 	s.Sessions = s.Sessions.Plus(next.Sessions)
-	s.NamedLoad, s.Changes = AddLoad(s.NamedLoad, next.NamedLoad), JoinChanges(s.Changes, next.Changes)
+	s.NamedLoad = AddLoad(s.NamedLoad, next.NamedLoad)
+	s.Changes = JoinChanges(s.Changes, next.Changes)
 	s.Disturbance |= next.Disturbance
 	s.ErrorLog = s.ErrorLog.Plus(next.ErrorLog)
 	s.Judgment = s.Judgment.Plus(next.Judgment)
-	s.Activity, s.Templates = s.Activity.plus(next.Activity), addTemplates(s.Templates, next.Templates)
-	s.Codes, s.Reported = addCodes(s.Codes, next.Codes), s.Reported.plus(next.Reported)
+	s.Activity = s.Activity.plus(next.Activity)
+	s.Templates = addTemplates(s.Templates, next.Templates)
+	s.Codes = addCodes(s.Codes, next.Codes)
+	s.Reported = s.Reported.plus(next.Reported)
 	for _, d := range next.Digests {
 		i, ok := at[d.ID]
 		if !ok {
-			at[d.ID], s.Digests = len(s.Digests), append(s.Digests, d)
+			at[d.ID] = len(s.Digests)
+			s.Digests = append(s.Digests, d)
 			continue
 		}
 		s.Digests[i].join(&d)

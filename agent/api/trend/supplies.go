@@ -29,10 +29,12 @@ func suppliesOf(s *state.Snapshot, in *state.InstanceStatus) (all []state.Supply
 		// As in df, the blocks that are reserved for root do not count.
 		add(state.SupplySpace, d.Name, d.UsedBytes, d.UsedBytes+d.AvailableBytes)
 		if d.FreeInodes < 0 { // CephFS has no limit, and reports its objects as the total
-			d.Inodes, d.FreeInodes = 0, 0
+			d.Inodes = 0
+			d.FreeInodes = 0
 		}
 		add(state.SupplyInodes, d.Name, max(0, d.Inodes-d.FreeInodes), d.Inodes)
 	}
+
 	if survey.Fullest.Open > 0 {
 		add(state.SupplyDescriptors, "", int64(survey.Fullest.Open), survey.Fullest.Limit)
 	}
@@ -43,6 +45,7 @@ func suppliesOf(s *state.Snapshot, in *state.InstanceStatus) (all []state.Supply
 		c := s.Machine.Conntrack
 		add(state.SupplyConntrack, "", c.Entries-c.Entries%max(1, c.Limit/conntrackLevels), c.Limit)
 	}
+
 	if u.Network != nil {
 		all = append(all, state.Supply{Kind: state.SupplyListenQueue, Overflows: uint64(u.Network.ListenOverflows)})
 	}
@@ -55,7 +58,8 @@ func suppliesOf(s *state.Snapshot, in *state.InstanceStatus) (all []state.Supply
 // sameVolume allows for writes between the readings of two directories.
 func sameVolume(a state.Directory) func(state.Directory) bool {
 	return func(b state.Directory) bool {
-		least, most := min(a.AvailableBytes, b.AvailableBytes), max(a.AvailableBytes, b.AvailableBytes)
+		least := min(a.AvailableBytes, b.AvailableBytes)
+		most := max(a.AvailableBytes, b.AvailableBytes)
 		return a.SizeBytes == b.SizeBytes && a.FreeInodes == b.FreeInodes && most-least <= least>>supplyBits
 	}
 }
@@ -89,7 +93,8 @@ func (s *Summary) Supply(kind state.SupplyKind, name string) (state.Supply, bool
 func suppliesBetween(old, now []state.Supply) []state.Supply {
 	out := slices.Clone(now)
 	for i, s := range now {
-		out[i].Used, out[i].Overflows = roundedUse(s), 0
+		out[i].Used = roundedUse(s)
+		out[i].Overflows = 0
 		if before, ok := findSupply(old, s.Kind, s.Name); ok {
 			out[i].Overflows = Increase(s.Overflows, before.Overflows)
 		}
@@ -118,13 +123,15 @@ func HoldersOf(in *state.InstanceStatus) []state.Holder {
 	if in.Active == nil {
 		return nil
 	}
+
 	sessions := cmp.Or(in.Sessions, &state.Sessions{NoText: true})
 	all := slices.Clone(in.Active.Holders)
 	for i := range all {
 		x := &all[i].Session
 		for _, own := range sessions.List {
 			if x.ID != 0 && own.ID == x.ID && own.Digest != "" {
-				x.Digest, x.Text = own.Digest, own.Text
+				x.Digest = own.Digest
+				x.Text = own.Text
 			}
 		}
 		if sessions.NoText {

@@ -24,6 +24,7 @@ func TestSuppliesOfSteps(t *testing.T) {
 	for i := range samples[1:] {
 		steps = append(steps, Between(samples[i], samples[i+1], 0))
 	}
+
 	require.Equal(t, []state.Supply{
 		{Kind: state.SupplySpace, Name: "data", Used: 1e12 - 5, Limit: 1e12}, {Kind: state.SupplyInodes, Name: "data"},
 		refused(7),

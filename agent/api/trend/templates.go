@@ -16,7 +16,8 @@ func templatesBetween(old, now *Sample, digests int) []state.Template {
 	top := topTemplates(state.TemplatesBetween(old.Templates, now.Templates), digests)
 	for i := range top {
 		t := &top[i]
-		t.Since, t.Steps = time.Time{}, slices.Clone(t.Steps)
+		t.Since = time.Time{}
+		t.Steps = slices.Clone(t.Steps)
 		for j := range t.Steps {
 			t.Steps[j].Text = ""
 		}
@@ -37,6 +38,7 @@ func topTemplates(all []state.Template, digests int) (top []state.Template) {
 			other = other.Plus(t)
 		}
 	}
+
 	if other.Calls > 0 {
 		top = append(top, other)
 	}

@@ -11,12 +11,14 @@ import (
 )
 
 func TestStepsKeepAllTransactionsAndNoTexts(t *testing.T) {
-	old, now := Sample{Statements: true}, Sample{Statements: true}
+	old := Sample{Statements: true}
+	now := Sample{Statements: true}
 	for i := range 20 {
 		now.Templates = append(now.Templates, state.Template{
 			ID: fmt.Sprint(i), Calls: 1, Idle: time.Duration(i), Steps: []state.TemplateStep{{Digest: "d", Text: "begin", Calls: 1}},
 		})
 	}
+
 	step := Between(&old, &now, StepDigests)
 	all := Merge([]Summary{step, step}, StepDigests).Templates
 	require.Equal(t, state.Template{ID: "19", Calls: 2, Idle: 38, Steps: []state.TemplateStep{{Digest: "d", Calls: 2}}}, all[0])

@@ -13,11 +13,13 @@ func (s *Summary) DigestIDs(yield func(string) bool) {
 			return
 		}
 	}
+
 	for _, r := range s.Running {
 		if !yield(r.Digest) {
 			return
 		}
 	}
+
 	for _, t := range s.Templates {
 		for _, step := range t.Steps {
 			if !yield(step.Digest) {
@@ -25,6 +27,7 @@ func (s *Summary) DigestIDs(yield func(string) bool) {
 			}
 		}
 	}
+
 	for _, c := range s.Changes {
 		if c.Digest != "" && !yield(c.Digest) {
 			return
@@ -39,6 +42,7 @@ func (s *Sample) AddTexts(texts map[string]string) {
 			texts[d.ID] = d.Text
 		}
 	}
+
 	for _, t := range s.Templates {
 		for _, step := range t.Steps {
 			if step.Text != "" {
@@ -46,6 +50,7 @@ func (s *Sample) AddTexts(texts map[string]string) {
 			}
 		}
 	}
+
 	for _, r := range s.Running {
 		if r.Text != "" {
 			texts[r.Digest] = r.Text
@@ -67,16 +72,19 @@ func (s SessionSummary) MapTexts(f func(string) string) SessionSummary {
 			replace(&s.Blocking.Chain[i].Session)
 		}
 	}
+
 	for _, x := range []**state.Session{&s.Oldest, &s.Unread} {
 		if *x != nil {
 			*x = new(**x)
 			replace(*x)
 		}
 	}
+
 	s.Holders = slices.Clone(s.Holders)
 	for i := range s.Holders {
 		replace(&s.Holders[i].Session)
 	}
+
 	s.Access = slices.Clone(s.Access)
 	for i := range s.Access {
 		replace(&s.Access[i].Session)

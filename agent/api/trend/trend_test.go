@@ -36,15 +36,28 @@ func TestQuantileAcceptsAnyInput(t *testing.T) {
 
 func sample(at time.Duration, calls uint64) Sample {
 	return Sample{
-		Time: begin.Add(at), ID: "i", Statements: true, Total: Counts{Calls: calls, Rows: 2 * calls, Busy: time.Duration(calls) * time.Millisecond},
-		CPU: Meter{true, time.Duration(calls) * time.Millisecond}, Cgroup: 7, MainPID: 9,
-		Digests: []Digest{{ID: "a", Counts: Counts{Calls: calls, Busy: time.Duration(calls) * time.Millisecond}, Histogram: Histogram{1, map[int]uint64{-19: calls}}}},
-		Codes:   map[string]uint64{"23505": calls / 10, "MOVED": calls}, Fsync: Latency{Known: true, Count: calls, Sum: time.Duration(calls) * time.Microsecond},
+		Time:       begin.Add(at),
+		ID:         "i",
+		Statements: true,
+		Total:      Counts{Calls: calls, Rows: 2 * calls, Busy: time.Duration(calls) * time.Millisecond},
+		CPU:        Meter{true, time.Duration(calls) * time.Millisecond},
+		Cgroup:     7,
+		MainPID:    9,
+		Digests: []Digest{
+			{
+				ID:        "a",
+				Counts:    Counts{Calls: calls, Busy: time.Duration(calls) * time.Millisecond},
+				Histogram: Histogram{1, map[int]uint64{-19: calls}},
+			},
+		},
+		Codes: map[string]uint64{"23505": calls / 10, "MOVED": calls},
+		Fsync: Latency{Known: true, Count: calls, Sum: time.Duration(calls) * time.Microsecond},
 	}
 }
 
 func TestStepIsTheCounterDifference(t *testing.T) {
-	old, now := sample(0, 1000), sample(2*time.Second, 1500)
+	old := sample(0, 1000)
+	now := sample(2*time.Second, 1500)
 	s := Between(&old, &now, 5)
 	require.InDelta(t, 250, s.Rate(s.Total.Calls), 1e-9)
 	require.InDelta(t, 0.25, s.Load(s.Total.Busy), 1e-9)
@@ -58,7 +71,8 @@ func TestStepIsTheCounterDifference(t *testing.T) {
 }
 
 func TestCounterReset(t *testing.T) {
-	old, now := sample(0, 1000), sample(time.Second, 40)
+	old := sample(0, 1000)
+	now := sample(time.Second, 40)
 	now.MainPID = 10
 	s := Between(&old, &now, 5)
 	require.Equal(t, uint64(40), s.Total.Calls)
@@ -75,7 +89,8 @@ func TestCounterReset(t *testing.T) {
 }
 
 func TestAClockThatStoodOrWentBackGivesNoRates(t *testing.T) {
-	old, now := sample(0, 1000), sample(-time.Hour, 1500)
+	old := sample(0, 1000)
+	now := sample(-time.Hour, 1500)
 	s := Between(&old, &now, 5)
 	require.Zero(t, s.Length)
 	require.Zero(t, s.Rate(s.Total.Calls))
@@ -83,9 +98,12 @@ func TestAClockThatStoodOrWentBackGivesNoRates(t *testing.T) {
 }
 
 func TestMergingIsAddingUp(t *testing.T) {
-	a, b, c := sample(0, 100), sample(10*time.Second, 300), sample(20*time.Second, 900)
+	a := sample(0, 100)
+	b := sample(10*time.Second, 300)
+	c := sample(20*time.Second, 900)
 	whole := Between(&a, &c, 5)
-	one, two := Between(&a, &b, 5), Between(&b, &c, 5)
+	one := Between(&a, &b, 5)
+	two := Between(&b, &c, 5)
 	parts := Merge([]Summary{one, two}, 5)
 	require.Equal(t, whole.Total, parts.Total)
 	require.Equal(t, whole.Length, parts.Length)
@@ -98,20 +116,46 @@ func TestMergingIsAddingUp(t *testing.T) {
 
 func TestASampleIsTakenFromASnapshot(t *testing.T) {
 	in := state.InstanceStatus{
-		Instance:  state.Instance{ID: "i", Name: "n", Engine: state.MySQL, MainPID: 4, Cgroup: state.Cgroup{ID: 5}},
-		Resources: state.Resources{CPUMillicores: 1500, CPUUsage: time.Second, CPUThrottled: 2 * time.Second, MemoryLimitBytes: 10, MemoryInUseBytes: 9, OOMKills: 1, NodeBytes: map[int]int64{0: 1, 1: 3}},
+		Instance: state.Instance{ID: "i", Name: "n", Engine: state.MySQL, MainPID: 4, Cgroup: state.Cgroup{ID: 5}},
+		Resources: state.Resources{
+			CPUMillicores:    1500,
+			CPUUsage:         time.Second,
+			CPUThrottled:     2 * time.Second,
+			MemoryLimitBytes: 10,
+			MemoryInUseBytes: 9,
+			OOMKills:         1,
+			NodeBytes:        map[int]int64{0: 1, 1: 3},
+		},
 		Placement: &state.Placement{Node: 1},
 		Operations: []state.Operation{
-			{Name: "auth", Count: 50, Sum: time.Hour}, {Name: "select", Count: 10, Sum: time.Second, Rows: 7, Native: map[int]uint64{-8: 10}},
+			{Name: "auth", Count: 50, Sum: time.Hour},
+			{Name: "select", Count: 10, Sum: time.Second, Rows: 7, Native: map[int]uint64{-8: 10}},
 			{Name: "select", Error: true, Count: 2, Sum: time.Second, Native: map[int]uint64{-8: 1, 0: 1}},
 		},
 		Statements: &state.Statements{
-			Traffic: state.Traffic{Blocked: time.Minute, SeenBytes: 3, SocketBytes: 4}, InFlight: 3, OpenTransactions: 2, OldestTransaction: time.Hour,
-			Errors:  []state.ErrorCount{{Code: "1062", Count: 2}},
-			Digests: []state.Digest{{ID: "d", Text: "SELECT ?", Errors: 2, Rows: 7, Duration: state.Distribution{Count: 12, Sum: 2 * time.Second, Native: map[int]uint64{-2: 12}}}},
+			Traffic:           state.Traffic{Blocked: time.Minute, SeenBytes: 3, SocketBytes: 4},
+			InFlight:          3,
+			OpenTransactions:  2,
+			OldestTransaction: time.Hour,
+			Errors:            []state.ErrorCount{{Code: "1062", Count: 2}},
+			Digests: []state.Digest{
+				{
+					ID:       "d",
+					Text:     "SELECT ?",
+					Errors:   2,
+					Rows:     7,
+					Duration: state.Distribution{Count: 12, Sum: 2 * time.Second, Native: map[int]uint64{-2: 12}},
+				},
+			},
 		},
 	}
-	snap := &state.Snapshot{Time: begin, Probe: state.Probe{Mode: "fentry", Lost: map[string]uint64{"unreadable": 1, "pids_full": 2, "budget": 40, "newer": 2, "aborted": 700, "audit": 40}}}
+	snap := &state.Snapshot{
+		Time: begin,
+		Probe: state.Probe{
+			Mode: "fentry",
+			Lost: map[string]uint64{"unreadable": 1, "pids_full": 2, "budget": 40, "newer": 2, "aborted": 700, "audit": 40},
+		},
+	}
 	s := SampleOf(snap, &in)
 	require.Equal(t, Counts{Calls: 12, Errors: 2, Rows: 7, Busy: 2 * time.Second}, s.Total)
 	require.Equal(t, map[int]uint64{-8: 11, 0: 1}, s.Histogram.Buckets)
@@ -121,15 +165,21 @@ func TestASampleIsTakenFromASnapshot(t *testing.T) {
 	require.Equal(t, Losses{Known: true, Uncounted: 3, Partial: 42}, s.Lost)
 	require.Equal(t, "SELECT ?", s.Digests[0].Text)
 	require.Equal(t, uint64(2), s.Codes["1062"])
-	in.Cgroup.Shared, in.Statements, snap.Probe.Mode = "it is the root", nil, "off"
+	in.Cgroup.Shared = "it is the root"
+	in.Statements = nil
+	snap.Probe.Mode = "off"
 	s = SampleOf(snap, &in)
 	require.False(t, s.Limits.Known || s.CPU.Known || s.Waits[Throttled].Known || s.Waits[Client].Known || s.Statements)
 }
 
 func TestMissingSampleIsNotZero(t *testing.T) {
-	known, unknown := sample(0, 1000), Sample{Time: begin.Add(Step), ID: "i", Cgroup: 7, MainPID: 9}
-	known.Limits.Known, known.OOMKills, known.Lost = true, 5, Losses{true, 6, 7}
-	known.SeenBytes, known.SocketBytes = 8, 9
+	known := sample(0, 1000)
+	unknown := Sample{Time: begin.Add(Step), ID: "i", Cgroup: 7, MainPID: 9}
+	known.Limits.Known = true
+	known.OOMKills = 5
+	known.Lost = Losses{true, 6, 7}
+	known.SeenBytes = 8
+	known.SocketBytes = 9
 	again := known
 	again.Time = begin.Add(2 * Step)
 	for _, ends := range [][2]*Sample{{&known, &unknown}, {&unknown, &again}} {
@@ -158,7 +208,8 @@ func TestSlowCountersAreSpreadOverSteps(t *testing.T) {
 	}
 	look := func(at, read time.Duration) *Sample {
 		s := snapshot(at, 1, 1)
-		s.Instances[0].Usage, s.Instances[0].UsageBefore = usage(read), usage(read-6*time.Second)
+		s.Instances[0].Usage = usage(read)
+		s.Instances[0].UsageBefore = usage(read - 6*time.Second)
 		return new(SampleOf(s, &s.Instances[0]))
 	}
 	s := Between(look(20*time.Second, 18*time.Second), look(29*time.Second, 24*time.Second), 0)
@@ -173,7 +224,8 @@ func TestSlowCountersAreSpreadOverSteps(t *testing.T) {
 }
 
 func TestAReplicaTellsWhatItKnows(t *testing.T) {
-	require.Equal(t, Replication{Role: state.RoleReplica, Bytes: 9}, replicationOf(&state.Active{Role: state.RoleReplica, LagBytes: new(int64(9))}))
+	require.Equal(t, Replication{Role: state.RoleReplica, Bytes: 9},
+		replicationOf(&state.Active{Role: state.RoleReplica, LagBytes: new(int64(9))}))
 	require.Equal(t, Replication{Known: true, Silence: 40 * time.Second},
 		replicationOf(&state.Active{Lag: new(time.Duration(0)), HeartbeatAge: new(time.Minute), HeartbeatPeriod: 10 * time.Second}))
 }
@@ -183,13 +235,25 @@ func snapshot(at time.Duration, n, digests int) *state.Snapshot {
 	s := &state.Snapshot{Time: begin.Add(at), Probe: state.Probe{Mode: "fentry"}}
 	calls := uint64(at/time.Second) + 1
 	for i := range n {
-		in := state.InstanceStatus{Instance: state.Instance{ID: fmt.Sprint("i", i)}, Statements: &state.Statements{InFlight: int(at/time.Second) % 10}}
-		in.Operations = []state.Operation{{Name: "select", Count: 100 * calls, Sum: time.Duration(calls) * time.Millisecond, Native: map[int]uint64{-70: 100 * calls}}}
+		in := state.InstanceStatus{
+			Instance:   state.Instance{ID: fmt.Sprint("i", i)},
+			Statements: &state.Statements{InFlight: int(at/time.Second) % 10},
+		}
+		in.Operations = []state.Operation{
+			{Name: "select", Count: 100 * calls, Sum: time.Duration(calls) * time.Millisecond, Native: map[int]uint64{-70: 100 * calls}},
+		}
 		for d := range digests {
 			in.Statements.Digests = append(in.Statements.Digests, state.Digest{
-				ID: fmt.Sprintf("%016x", d), Text: "SELECT ?", Duration: state.Distribution{Count: calls, Sum: time.Duration(calls) * time.Duration(d), Native: map[int]uint64{-20: calls}},
+				ID:   fmt.Sprintf("%016x", d),
+				Text: "SELECT ?",
+				Duration: state.Distribution{
+					Count:  calls,
+					Sum:    time.Duration(calls) * time.Duration(d),
+					Native: map[int]uint64{-20: calls},
+				},
 			})
 		}
+
 		for c := range 6 {
 			in.Statements.Errors = append(in.Statements.Errors, state.ErrorCount{Code: fmt.Sprint("4000", c), Count: calls})
 		}

@@ -36,6 +36,7 @@ func Seconds(v float64) string {
 	case a < 120:
 		return Number(v) + " s"
 	}
+
 	d := time.Duration(min(math.Abs(v), 1e9) * float64(time.Second)).Round(time.Second)
 	text := strconv.Itoa(int(d/time.Minute)) + " min"
 	if d >= 2*time.Hour {

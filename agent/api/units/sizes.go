@@ -20,12 +20,14 @@ func FormatBytes(size float64, number func(float64) string) string {
 		}
 		number = func(n float64) string { return strconv.FormatFloat(n, 'f', -1, 64) }
 	}
+
 	unit := " bytes"
 	for _, next := range []string{"Ki", "Mi", "Gi", "Ti"} {
 		if math.Abs(size) < 1024 || exact && math.Mod(size, 1024) != 0 {
 			break
 		}
-		size, unit = size/1024, next
+		size = size / 1024
+		unit = next
 	}
 	return number(size) + unit
 }

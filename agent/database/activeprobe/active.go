@@ -171,6 +171,7 @@ func (p *Prober) Soon(id string) {
 	if w == nil {
 		return
 	}
+
 	w.mu.Lock()
 	t := w.wanted
 	w.mu.Unlock()
@@ -191,6 +192,7 @@ func (p *Prober) Results() map[string]*state.Active {
 			out[id] = unknownEngine(t.Engine)
 		}
 	}
+
 	p.mu.Unlock()
 	for id, w := range workers {
 		if out[id] == nil {
@@ -220,6 +222,7 @@ func (p *Prober) Run(ctx context.Context) error {
 		if p.exits.judge() {
 			poll = time.After(exitPoll)
 		}
+
 		select {
 		case <-ctx.Done():
 			p.Set(nil)
@@ -246,15 +249,18 @@ func (p *Prober) syncWorkers(ctx context.Context) {
 			delete(p.workers, id)
 		}
 	}
+
 	p.mu.Unlock()
 	for _, w := range gone {
 		w.cancel()
 	}
+
 	for _, w := range gone {
 		// Wait, so that an instance never has two probe connections.
 		<-w.done
 		p.exits.release(w.target.ID)
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id, t := range targets {

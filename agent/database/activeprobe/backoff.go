@@ -30,6 +30,7 @@ func (w *worker) afterTimeout(kind string) time.Duration {
 	if w.timeouts < maxTimeouts || w.call != nil && kind == state.ProbeRead && time.Since(w.began) < w.readHangWait() {
 		return w.target.Spec.Read
 	}
+
 	w.timeouts = 0
 	if w.call != nil {
 		if kind == state.ProbeWrite {
@@ -38,6 +39,7 @@ func (w *worker) afterTimeout(kind string) time.Duration {
 			w.hungReads++
 		}
 	}
+
 	w.disconnect()
 	if kind == state.ProbeWrite {
 		w.postponeWrite()

@@ -19,7 +19,8 @@ func TestCompatRefusedLogins(t *testing.T) {
 		r.by["db/orders-1"] = *contract.Filled[refusal]()
 		r.persist()
 	}, func(t *testing.T, dir string) {
-		stored, r := contract.Read(t, dir, name), newRefusals()
+		stored := contract.Read(t, dir, name)
+		r := newRefusals()
 		require.NoError(t, r.restore(stored))
 		contract.Whole(t, stored, storedRefusals{Key: r.key[:], Refused: r.by})
 		_, stopped := r.retryDelay("db/orders-0", r.fingerprint(login))

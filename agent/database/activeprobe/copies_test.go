@@ -29,6 +29,7 @@ func readRedis(t *testing.T, replies map[string]string) reading {
 			for _, word := range v.list {
 				words = append(words, string(word.text))
 			}
+
 			switch reply, ok := replies[strings.Join(words, " ")]; {
 			case !ok:
 				fmt.Fprint(server, "-NOPERM\r\n")
@@ -91,7 +92,9 @@ func TestCopiesAndVotesOfMongoDB(t *testing.T) {
 		r := roleOf(answerOf(t, `{"setName": "rs0", `+fields+`}`))
 		require.Equal(t, want, []any{new(worker).copyOf(r), r.votes}, fields)
 	}
-	require.Equal(t, state.CopyRecovering, roleOf(answerOf(t, `{"secondary": false, "isreplicaset": true}`)).copy, "without a configuration")
+
+	require.Equal(t, state.CopyRecovering, roleOf(answerOf(t, `{"secondary": false, "isreplicaset": true}`)).copy,
+		"without a configuration")
 	config := answerOf(t, `{"config": {"members": [{"host": "a:1", "votes": 1}, {"host": "b:1", "votes": 0}, 7]}}`)
 	for me, want := range map[string]*bool{"a:1": new(true), "b:1": new(false), "c:1": nil} {
 		require.Equal(t, want, voteIn(config, answerOf(t, `{"me": "`+me+`"}`)), me)
@@ -114,7 +117,8 @@ func probingAs(t *testing.T, name state.Engine, f *fake, e engine, do func(p *Pr
 	synctest.Test(t, func(t *testing.T) {
 		f.released = make(chan struct{})
 		p := New(f, f.dial)
-		p.engines, p.jitter = map[state.Engine]engine{name: e}, func() float64 { return 0.5 }
+		p.engines = map[state.Engine]engine{name: e}
+		p.jitter = func() float64 { return 0.5 }
 		p.Set([]Target{{ID: "a", Engine: name, PID: 1, Spec: spec()}})
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)

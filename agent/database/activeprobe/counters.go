@@ -39,6 +39,7 @@ func (s *postgres) readCounters() (counters, error) {
 	if major >= 17 {
 		checkpoints = "num_timed + num_requested FROM pg_stat_checkpointer"
 	}
+
 	names := []state.EngineCounter{
 		state.CacheHits, state.CacheMisses, state.Deadlocks, state.Checkpoints, state.LogBytes,
 		state.TempBytes, state.TempFiles, state.RowsRead,
@@ -70,12 +71,14 @@ func (s *mysqlSession) readCounters() (counters, error) {
 			c[state.RowsRead] += countOf(value)
 		}
 	}
+
 	c.setCache(status["Innodb_buffer_pool_read_requests"], status["Innodb_buffer_pool_reads"])
 	c.set(state.LogBytes, status["Innodb_os_log_written"])
 	c.set(state.Deadlocks, status["Innodb_deadlocks"])
 	if err != nil || s.maria {
 		return c, err
 	}
+
 	rows, err := s.query(mysqlHasProcess)
 	if len(rows) > 0 {
 		rows, _, err = s.queryIfAllowed(mysqlDeadlocks)

@@ -53,7 +53,8 @@ func (d LoginDialer) Open(ctx context.Context, in *state.Instance, database stri
 	defer loan.Wipe()
 	own := loan.Target.Spec.Database
 	loan.Target.Spec.Database = cmp.Or(database, own)
-	loan.ProcRoot, loan.OnRequest = d.ProcRoot, d.OnRequest
+	loan.ProcRoot = d.ProcRoot
+	loan.OnRequest = d.OnRequest
 	s, err := loan.Open(ctx)
 	if f, ok := errors.AsType[*Failure](err); ok && f.Reason == ReasonAuth {
 		// A rule of pg_hba.conf for another database must not stop the probe.

@@ -47,7 +47,10 @@ func rejecting(t *testing.T, code string) (port uint16) {
 }
 
 func TestOnlyARejectionOfItsOwnLoginStopsTheProbe(t *testing.T) {
-	const byRule, byPassword = "28000", "28P01"
+	const (
+		byRule     = "28000"
+		byPassword = "28P01"
+	)
 	for name, c := range map[string]struct {
 		database, code string
 		refused        bool

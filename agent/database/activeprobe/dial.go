@@ -49,6 +49,7 @@ func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	dial := func() (conn net.Conn, err error) {
 		for _, addr := range addrs {
 			conn, err = (&net.Dialer{}).DialContext(ctx, "tcp", addr.String())
@@ -62,9 +63,11 @@ func dialTCP(ctx context.Context, procRoot string, t Target) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read network namespace: %w", err)
 	}
+
 	if here, err := os.Readlink(filepath.Join(procRoot, "self/ns/net")); err == nil && here == there {
 		return dial()
 	}
+
 	ns, err := os.Open(filepath.Join(dir, "ns/net"))
 	if err != nil {
 		return nil, fmt.Errorf("open network namespace: %w", err)
@@ -128,12 +131,16 @@ func listenAddresses(procRoot string, pid int, ports []uint16) ([]netip.AddrPort
 	// The kernel prefers a listener on the exact address to a wildcard listener.
 	found = slices.DeleteFunc(found, func(a netip.Addr) bool { return others[a] })
 	if len(found) == 0 {
-		return nil, &Failure{Reason: ReasonGone, Detail: fmt.Sprintf("the server no longer listens on port %d, or another process receives its connections", port)}
+		return nil, &Failure{
+			Reason: ReasonGone,
+			Detail: fmt.Sprintf("the server no longer listens on port %d, or another process receives its connections", port),
+		}
 	}
 	if i := slices.IndexFunc(found, netip.Addr.IsLoopback); i > 0 {
 		found[0] = found[i]
 	}
-	sure, local := netip.AddrPortFrom(found[0], port), netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	sure := netip.AddrPortFrom(found[0], port)
+	local := netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	// An IPv6 wildcard listener may also accept IPv4, but /proc does not show whether it does. IPv4 is
 	// only the fallback, because another process could start listening there and receive the password.
 	if any6 && found[0].Is6() && !others[local] && !others[netip.IPv4Unspecified()] {

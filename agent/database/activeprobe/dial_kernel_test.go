@@ -26,7 +26,8 @@ func TestDualStackListenerIsReachedWithoutIPv6(t *testing.T) {
 			}
 			fd, failed := unix.Socket(unix.AF_INET6, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 			defer unix.Close(fd)
-			err = errors.Join(failed, os.WriteFile("/proc/sys/net/ipv6/conf/lo/disable_ipv6", []byte(off), 0), exec.Command("ip", "link", "set", "lo", "up").Run(),
+			err = errors.Join(failed, os.WriteFile("/proc/sys/net/ipv6/conf/lo/disable_ipv6", []byte(off), 0),
+				exec.Command("ip", "link", "set", "lo", "up").Run(),
 				unix.Bind(fd, &unix.SockaddrInet6{Port: 3306}), unix.Listen(fd, 1))
 			if err == nil {
 				conn, err = dialTCP(t.Context(), "/proc", Target{PID: unix.Gettid(), Ports: []uint16{3306}})

@@ -63,19 +63,23 @@ func speakPostgres(answers saying, check func(conn net.Conn, hello string) (bool
 		if _, err := io.ReadFull(conn, size[:]); err != nil {
 			return err
 		}
+
 		hello := make([]byte, binary.BigEndian.Uint32(size[:])-4)
 		if _, err := io.ReadFull(conn, hello); err != nil {
 			return err
 		}
+
 		in, err := check(conn, string(hello))
 		if err != nil {
 			return err
 		}
+
 		b := pgproto3.NewBackend(conn, conn)
 		if !in {
 			b.Send(&pgproto3.ErrorResponse{Severity: "FATAL", Code: "28P01", Message: "hunter2"})
 			return b.Flush()
 		}
+
 		b.Send(&pgproto3.AuthenticationOk{})
 		b.Send(&pgproto3.ParameterStatus{Name: "server_version", Value: "9.2.4"})
 		b.Send(&pgproto3.BackendKeyData{ProcessID: 1, SecretKey: []byte{0, 0, 0, 2}})
@@ -90,10 +94,12 @@ func answerPostgres(b *pgproto3.Backend, answers saying) error {
 		if err := b.Flush(); err != nil {
 			return err
 		}
+
 		m, err := b.Receive()
 		if err != nil {
 			return nil // it is gone
 		}
+
 		switch m := m.(type) {
 		case *pgproto3.Parse:
 			sql = m.Query
@@ -111,6 +117,7 @@ func sendTable(b *pgproto3.Backend, answer table) {
 		b.Send(&pgproto3.ErrorResponse{Severity: "ERROR", Code: answer.code})
 		return
 	}
+
 	b.Send(&pgproto3.ParseComplete{})
 	b.Send(&pgproto3.BindComplete{})
 	var names pgproto3.RowDescription
@@ -141,9 +148,11 @@ func orNull(v string) []byte {
 // speakMySQL is a server of MySQL's protocol that lets anybody in.
 func speakMySQL(version string, answers saying) func(net.Conn) error {
 	const plugin = "mysql_native_password\x00"
-	greeting := "\x0a" + version + "\x00\x01\x00\x00\x00" + "12345678\x00" + "\x09\xa2\x21\x02\x00\x08\x00\x15" + strings.Repeat("\x00", 10) + "123456789012\x00" + plugin
+	greeting := "\x0a" + version + "\x00\x01\x00\x00\x00" + "12345678\x00" + "\x09\xa2\x21\x02\x00\x08\x00\x15" +
+		strings.Repeat("\x00", 10) + "123456789012\x00" + plugin
 	return func(conn net.Conn) error {
-		answer, seq := []string{greeting}, byte(0)
+		answer := []string{greeting}
+		seq := byte(0)
 		for {
 			for _, p := range answer {
 				if _, err := conn.Write(append([]byte{byte(len(p)), byte(len(p) >> 8), 0, seq}, p...)); err != nil {
@@ -151,14 +160,17 @@ func speakMySQL(version string, answers saying) func(net.Conn) error {
 				}
 				seq++
 			}
+
 			var head [4]byte
 			if _, err := io.ReadFull(conn, head[:]); err != nil {
 				return nil // it is gone
 			}
+
 			body := make([]byte, int(head[0])|int(head[1])<<8)
 			if _, err := io.ReadFull(conn, body); err != nil {
 				return err
 			}
+
 			seq = head[3] + 1
 			switch {
 			case seq > 1: // the login
@@ -182,10 +194,12 @@ func mysqlTable(t table) []string {
 	if len(t.rows) == 0 {
 		return []string{mysqlOK}
 	}
+
 	out := []string{string([]byte{byte(len(t.rows[0]))})}
 	for _, name := range t.rows[0] {
 		out = append(out, "\x03def\x00\x00\x00"+sized(name)+"\x00\x0c\x21\x00\xff\x00\x00\x00\xfd\x00\x00\x00\x00\x00")
 	}
+
 	out = append(out, end)
 	for _, row := range t.rows[1:] {
 		var all string
@@ -223,7 +237,10 @@ func askAs(t *testing.T, username string, e state.Engine, speak func(net.Conn) e
 // gaussAsks lets in who knows "pass word" as openGauss does: it keeps a hash of what the client
 // makes of it, and looks whether the proof comes from that.
 func gaussAsks(conn net.Conn, hello string) (bool, error) {
-	const salt, token = "3f3f3f3f3f3f3f3f3f3f3f3f3f3f3f3fa07ca07ca07ca07ca07ca07ca07ca07c", "0a1b2c3d"
+	const (
+		salt  = "3f3f3f3f3f3f3f3f3f3f3f3f3f3f3f3fa07ca07ca07ca07ca07ca07ca07ca07c"
+		token = "0a1b2c3d"
+	)
 	stored, err := hex.DecodeString("c2b49ccbd24f1b8921241729b048bf6a6722d7a57a10e20aa8f8369f61d9bc36")
 	if err != nil || !strings.HasPrefix(hello, "\x00\x03\x003") {
 		return false, fmt.Errorf("not a login by protocol 3.51: %q", hello)
@@ -231,10 +248,12 @@ func gaussAsks(conn net.Conn, hello string) (bool, error) {
 	if _, err := io.WriteString(conn, "R\x00\x00\x00\x58\x00\x00\x00\x0a\x00\x00\x00\x02"+salt+token+"\x00\x00\x27\x10"); err != nil {
 		return false, err
 	}
+
 	kind, body, err := receiveMessage(conn)
 	if err != nil || kind != 'p' || len(body) != 65 {
 		return false, fmt.Errorf("%c of %d bytes is no proof: %w", kind, len(body), err)
 	}
+
 	key, err := hex.DecodeString(string(body[:64]))
 	h := hmac.New(sha256.New, stored)
 	h.Write([]byte{0x0a, 0x1b, 0x2c, 0x3d})
@@ -296,8 +315,10 @@ func TestMySQLDerivativesHaveMySQLRoles(t *testing.T) {
 			"SET SESSION":        {},
 			"read_only":          {rows: [][]string{{"ro"}, {"1"}}},
 			"group_replication_": {rows: [][]string{{"Variable_name", "Value"}}},
-			"SLAVE STATUS":       {rows: [][]string{{"Slave_IO_Running", "Slave_SQL_Running", "Seconds_Behind_Master"}, {"Yes", "Yes", "4"}}},
-			"max(ts)":            {number: 1146},
+			"SLAVE STATUS": {
+				rows: [][]string{{"Slave_IO_Running", "Slave_SQL_Running", "Seconds_Behind_Master"}, {"Yes", "Yes", "4"}},
+			},
+			"max(ts)": {number: 1146},
 		}))
 		require.Equal(t, state.RoleReplica, r.role, e)
 		require.Equal(t, 4*time.Second, *r.lag)
@@ -315,7 +336,11 @@ func TestAReplicaThatTakesWritesGetsNoHeartbeat(t *testing.T) {
 		note    string
 	}{
 		{"nobody may see whether it is one", table{number: 1227}, "", nil, noteStatus},
-		{"it was stopped, or starts stopped", table{rows: [][]string{{"Slave_IO_Running", "Slave_SQL_Running", "Last_IO_Errno", "Last_SQL_Errno"}, stopped}}, "", new(false), "the replication I/O thread is not running; the replication SQL thread is not running; " + noteHalted},
+		{
+			"it was stopped, or starts stopped", table{
+				rows: [][]string{{"Slave_IO_Running", "Slave_SQL_Running", "Last_IO_Errno", "Last_SQL_Errno"}, stopped},
+			}, "", new(false), "the replication I/O thread is not running; the replication SQL thread is not running; " + noteHalted,
+		},
 		{"it was one", table{}, state.RolePrimary, nil, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -329,14 +354,19 @@ func TestAReplicaThatTakesWritesGetsNoHeartbeat(t *testing.T) {
 			require.Equal(t, c.role, r.role)
 			require.Equal(t, c.runs, r.replicating)
 			require.Equal(t, c.note, r.note)
-			require.Equal(t, c.role == state.RolePrimary, engines()[state.MariaDB].acceptsHeartbeat(&state.Active{Role: r.role, ReadOnly: r.readOnly}))
+			require.Equal(t, c.role == state.RolePrimary,
+				engines()[state.MariaDB].acceptsHeartbeat(&state.Active{Role: r.role, ReadOnly: r.readOnly}))
 		})
 	}
 }
 
 func TestAMemberThatHasLeftItsGroupDoesNotReplicate(t *testing.T) {
 	for member, want := range map[[2]string]*bool{
-		{"ONLINE", "PRIMARY"}: nil, {"ONLINE", "SECONDARY"}: new(true), {"RECOVERING", "SECONDARY"}: nil, {"ERROR", ""}: new(false), {"OFFLINE", ""}: new(false),
+		{"ONLINE", "PRIMARY"}:       nil,
+		{"ONLINE", "SECONDARY"}:     new(true),
+		{"RECOVERING", "SECONDARY"}: nil,
+		{"ERROR", ""}:               new(false),
+		{"OFFLINE", ""}:             new(false),
 	} {
 		_, r := ask(t, state.MySQL, speakMySQL("8.0.36", saying{
 			"SELECT VERSION()": {rows: [][]string{{"VERSION()"}, {"8.0.36"}}},
@@ -394,12 +424,15 @@ func TestOceanBaseRoleFollowsItsLogStreams(t *testing.T) {
 	}
 	says["FROM oceanbase.V$OB_LOG_STAT"] = table{number: 1142}
 	_, r := ask(t, state.OceanBase, speakMySQL("5.7.25", says))
-	require.Equal(t, reading{partial: &Failure{Reason: ReasonDenied, Detail: "error 1142", Answered: true}, note: noteStreams}, r, "it answers")
+	require.Equal(t, reading{partial: &Failure{Reason: ReasonDenied, Detail: "error 1142", Answered: true}, note: noteStreams}, r,
+		"it answers")
 
 	stream := func(id, role, mode, age string) map[string]string {
 		return map[string]string{"id": id, "role": role, "mode": mode, "age": age}
 	}
-	first, other, follower := stream("1", "LEADER", "APPEND", "0.1"), stream("1001", "LEADER", "APPEND", "0.1"), stream("1002", "FOLLOWER", "APPEND", "2")
+	first := stream("1", "LEADER", "APPEND", "0.1")
+	other := stream("1001", "LEADER", "APPEND", "0.1")
+	follower := stream("1002", "FOLLOWER", "APPEND", "2")
 	standby := stream("1", "LEADER", "RAW_WRITE", "9")
 	for _, row := range []struct {
 		streams  []map[string]string
@@ -425,8 +458,10 @@ func TestOceanBaseRoleFollowsItsLogStreams(t *testing.T) {
 }
 
 func TestServersThatAllTakeWritesAllGetTheHeartbeat(t *testing.T) {
-	f, s := newFake(), spec()
-	s.Write, s.WritePeriod = state.WriteReplicated, 20*time.Second
+	f := newFake()
+	s := spec()
+	s.Write = state.WriteReplicated
+	s.WritePeriod = 20 * time.Second
 	readOnly := false
 	f.answers = func() (reading, error) { r := readOnly; return reading{readOnly: &r}, nil }
 	probingEngine(t, f, s, engine{login: f.login, heartbeat: true, multiPrimary: true}, func(t *testing.T, p *Prober) {

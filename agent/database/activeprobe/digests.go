@@ -113,7 +113,11 @@ func (p *Prober) OwnDigests(id string, measured []state.Digest) []string {
 
 // statementIn returns the statement of a request that a driver has written at once, or nil.
 func statementIn(wire state.Wire, request []byte) (sqltext.Dialect, []byte) {
-	const header, postgresParse, mysqlQuery = 5, 'P', 3
+	const (
+		header        = 5
+		postgresParse = 'P'
+		mysqlQuery    = 3
+	)
 	switch {
 	case len(request) <= header:
 	case wire == state.WirePostgreSQL && request[0] == postgresParse:

@@ -176,7 +176,8 @@ func (s *mysqlSession) replicaDurability() (*durabilityReading, error) {
 		return nil, err
 	}
 
-	r, c := &durabilityReading{}, channels[0]
+	r := &durabilityReading{}
+	c := channels[0]
 	r.Acknowledges = status["Rpl_semi_sync_slave_status"] == "ON" || status["Rpl_semi_sync_replica_status"] == "ON"
 	r.Position = binlogPosition(column(c, "Source_Server_Id"), column(c, "Source_Log_File"), column(c, "Read_Source_Log_Pos"))
 	if c["Executed_Gtid_Set"] != "" || c["Auto_Position"] == "1" {

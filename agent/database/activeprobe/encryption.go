@@ -116,8 +116,11 @@ func (w *worker) greet(ctx context.Context, e engine) error {
 	if err == nil || !e.implicitTLS || !mayEncrypt || !w.suggestsOtherEncryption(asFailure(err), t) {
 		return err
 	}
+
 	other := t
-	other.Spec.TLS, other.Encrypt, other.TCP = state.TLSDisable, !t.usesTLS(), true
+	other.Spec.TLS = state.TLSDisable
+	other.Encrypt = !t.usesTLS()
+	other.TCP = true
 	otherErr := w.exchange(ctx, other, e.greet)
 	switch {
 	case otherErr != nil && (!other.Encrypt || asFailure(otherErr) != errNeedsClient):
@@ -126,6 +129,7 @@ func (w *worker) greet(ctx context.Context, e engine) error {
 	case t.Spec.TLS == state.TLSVerifyCA:
 		return errPlainServer
 	}
+
 	w.encrypt.Store(other.Encrypt)
 	return otherErr
 }
@@ -156,6 +160,7 @@ func (w *worker) exchange(ctx context.Context, t Target, f func(net.Conn, Target
 	if err := conn.SetDeadline(deadline); err != nil {
 		return err
 	}
+
 	err = f(conn, t)
 	w.noteOutcome(err)
 	w.encrypted = w.encrypted || err == nil && t.usesTLS()
@@ -173,6 +178,7 @@ func (w *worker) switchesToTLS(ctx context.Context, f *Failure) bool {
 		w.encrypt.Store(!f.ByRule && (f.Reason != ReasonTLS || w.prober.engines[w.target.Engine].implicitTLS))
 		return false
 	}
+
 	required := f.Detail == insecureTransport || f.ByRule && w.exchange(ctx, w.target, requirePostgresTLS) == nil
 	w.encrypt.Store(required)
 	return required

@@ -80,7 +80,8 @@ func engines() map[state.Engine]engine {
 	}
 	all := map[state.Engine]engine{}
 	for _, f := range state.Engines() {
-		e, traits := byWire[f.Wire], f.Engine.Traits()
+		e := byWire[f.Wire]
+		traits := f.Engine.Traits()
 		switch traits.Dialect {
 		case "":
 			continue
@@ -91,7 +92,9 @@ func engines() map[state.Engine]engine {
 		case state.OceanBase:
 			e.login = loginOceanBase
 		}
-		e.heartbeat, e.multiPrimary = traits.Heartbeat, traits.MultiPrimary
+
+		e.heartbeat = traits.Heartbeat
+		e.multiPrimary = traits.MultiPrimary
 		all[f.Engine] = e
 	}
 	return all
@@ -170,6 +173,7 @@ func transportFailure(err error) *Failure {
 	case errors.Is(err, os.ErrNotExist), errors.Is(err, syscall.ESRCH):
 		return &Failure{Reason: ReasonGone, Detail: "the server process has exited"}
 	}
+
 	var op *net.OpError
 	if errors.As(err, &op) && (op.Op == "remote error" || op.Op == "local error") { // how crypto/tls reports an alert
 		return &Failure{Reason: ReasonTLS, Detail: "the server and the probe cannot agree on a TLS connection"}

@@ -24,7 +24,8 @@ const mysqlSetup = "CREATE DATABASE mooring; CREATE TABLE mooring.heartbeat (id 
 
 // startMySQL starts MySQL until the test ends.
 func startMySQL(t *testing.T, release, name string, args ...string) *dbserver.Server {
-	s, err := dbserver.StartMySQL(t.Context(), release, dbserver.Options{Dir: dir(t, name), Address: "127.0.0.1", Port: int(dbserver.Port(t)), Args: args})
+	s, err := dbserver.StartMySQL(t.Context(), release,
+		dbserver.Options{Dir: dir(t, name), Address: "127.0.0.1", Port: int(dbserver.Port(t)), Args: args})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Stop()) })
 	return s
@@ -52,15 +53,19 @@ func groupOfMySQL(t *testing.T, release string) (primary, secondary *dbserver.Se
 	ports := [2]uint16{dbserver.Port(t), dbserver.Port(t)}
 	var members [2]*dbserver.Server
 	for i := range members {
-		s := startMySQL(t, release, fmt.Sprint("member", i), "--server-id="+fmt.Sprint(i+1), "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--report-host=127.0.0.1",
-			"--plugin-load-add=group_replication.so", "--group-replication-group-name=aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa", "--group-replication-start-on-boot=OFF",
-			fmt.Sprintf("--group-replication-local-address=127.0.0.1:%d", ports[i]), fmt.Sprintf("--group-replication-group-seeds=127.0.0.1:%d,127.0.0.1:%d", ports[0], ports[1]),
+		s := startMySQL(t, release, fmt.Sprint("member", i), "--server-id="+fmt.Sprint(i+1), "--gtid-mode=ON",
+			"--enforce-gtid-consistency=ON", "--report-host=127.0.0.1",
+			"--plugin-load-add=group_replication.so", "--group-replication-group-name=aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa",
+			"--group-replication-start-on-boot=OFF",
+			fmt.Sprintf("--group-replication-local-address=127.0.0.1:%d", ports[i]),
+			fmt.Sprintf("--group-replication-group-seeds=127.0.0.1:%d,127.0.0.1:%d", ports[0], ports[1]),
 			"--group-replication-recovery-get-public-key=ON")
 		query(t, s, "SET sql_log_bin=0; CREATE USER r IDENTIFIED BY 'r'; GRANT REPLICATION SLAVE, CONNECTION_ADMIN, BACKUP_ADMIN, GROUP_REPLICATION_STREAM ON *.* TO r; SET sql_log_bin=1; "+
 			"CHANGE REPLICATION SOURCE TO SOURCE_USER='r', SOURCE_PASSWORD='r' FOR CHANNEL 'group_replication_recovery'")
 		members[i] = s
 	}
-	query(t, members[0], "SET GLOBAL group_replication_bootstrap_group=ON; START GROUP_REPLICATION; SET GLOBAL group_replication_bootstrap_group=OFF")
+	query(t, members[0],
+		"SET GLOBAL group_replication_bootstrap_group=ON; START GROUP_REPLICATION; SET GLOBAL group_replication_bootstrap_group=OFF")
 	query(t, members[0], mysqlSetup)
 	query(t, members[1], "START GROUP_REPLICATION")
 
@@ -75,7 +80,8 @@ func TestMySQLGroupReplication(t *testing.T) {
 	for _, release := range []string{"8.0", "9"} {
 		t.Run(release, func(t *testing.T) {
 			primary, secondary := groupOfMySQL(t, release)
-			p := begin(t, &own{user: "mooring", password: "pass word"}, target("p", state.MySQL, primary, replicated()), target("s", state.MySQL, secondary, replicated()))
+			p := begin(t, &own{user: "mooring", password: "pass word"}, target("p", state.MySQL, primary, replicated()),
+				target("s", state.MySQL, secondary, replicated()))
 			for _, id := range []string{"p", "s"} {
 				a := becomes(t, p, id, func(a *state.Active) bool { return a.Note != "" })
 				require.Empty(t, a.Role, "what nobody may see is not guessed")
@@ -145,13 +151,18 @@ func TestMongoDBPrimaryAndSecondary(t *testing.T) {
 				require.NoError(t, err)
 				t.Cleanup(func() { require.NoError(t, s.Stop()) })
 				servers[i] = s
-				members = append(members, bson.D{{Key: "_id", Value: i}, {Key: "host", Value: net.JoinHostPort(s.Address, strconv.Itoa(s.Port))}, {Key: "priority", Value: 1 - i}})
+				members = append(members, bson.D{
+					{Key: "_id", Value: i}, {Key: "host", Value: net.JoinHostPort(s.Address, strconv.Itoa(s.Port))},
+					{Key: "priority", Value: 1 - i},
+				})
 			}
 			dba := ruler(t, servers[0])
-			_, err := dba.do("admin", bson.E{Key: "replSetInitiate", Value: bson.D{{Key: "_id", Value: "r"}, {Key: "members", Value: members}}})
+			_, err := dba.do("admin",
+				bson.E{Key: "replSetInitiate", Value: bson.D{{Key: "_id", Value: "r"}, {Key: "members", Value: members}}})
 			require.NoError(t, err)
 			user := func(name string, roles ...any) []bson.E {
-				return []bson.E{{Key: "createUser", Value: name}, {Key: "pwd", Value: "pass word"}, {Key: "roles", Value: append(bson.A{}, roles...)},
+				return []bson.E{{Key: "createUser", Value: name}, {Key: "pwd", Value: "pass word"},
+					{Key: "roles", Value: append(bson.A{}, roles...)},
 					// On both members: a login that the other one does not know yet is refused.
 					{Key: "writeConcern", Value: bson.D{{Key: "w", Value: 2}}}}
 			}
@@ -163,13 +174,15 @@ func TestMongoDBPrimaryAndSecondary(t *testing.T) {
 			_, err = dba.do("admin", user("mooring")...)
 			require.NoError(t, err)
 
-			p := begin(t, &own{user: "mooring", password: "pass word"}, target("p", state.MongoDB, servers[0], replicated()), target("s", state.MongoDB, servers[1], replicated()))
+			p := begin(t, &own{user: "mooring", password: "pass word"}, target("p", state.MongoDB, servers[0], replicated()),
+				target("s", state.MongoDB, servers[1], replicated()))
 			a := becomes(t, p, "p", is(state.RolePrimary))
 			require.False(t, *a.ReadOnly)
 			require.Nil(t, a.Lag)
 			a = becomes(t, p, "s", func(a *state.Active) bool { return is(state.RoleReplica)(a) && a.Note != "" })
 			require.Equal(t, membersUnreadable, a.Note)
-			_, err = dba.do("admin", bson.E{Key: "grantRolesToUser", Value: "mooring"}, bson.E{Key: "roles", Value: bson.A{"clusterMonitor"}})
+			_, err = dba.do("admin", bson.E{Key: "grantRolesToUser", Value: "mooring"},
+				bson.E{Key: "roles", Value: bson.A{"clusterMonitor"}})
 			require.NoError(t, err)
 			a = becomes(t, p, "s", func(a *state.Active) bool { return a.Lag != nil && *a.Lag < time.Second })
 			require.True(t, *a.ReadOnly)
@@ -185,7 +198,8 @@ func TestMongoDBPrimaryAndSecondary(t *testing.T) {
 			}
 			apply("alwaysOn")
 			for range 4 {
-				_, err = dba.do("shop", bson.E{Key: "insert", Value: "things"}, bson.E{Key: "documents", Value: bson.A{bson.D{{Key: "a", Value: 1}}}},
+				_, err = dba.do("shop", bson.E{Key: "insert", Value: "things"},
+					bson.E{Key: "documents", Value: bson.A{bson.D{{Key: "a", Value: 1}}}},
 					bson.E{Key: "writeConcern", Value: bson.D{{Key: "w", Value: 1}}})
 				require.NoError(t, err)
 				time.Sleep(time.Second)

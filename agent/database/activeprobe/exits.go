@@ -92,11 +92,13 @@ func (x *exitWatch) note(t Target, c contact) {
 	if x.running == nil || !needsReconnect(passed.target, t) && !firstLogin {
 		return
 	}
+
 	last, onTrial := x.trials[t.ID]
 	judged := !onTrial && c != contactOpened && !x.running(t.PID)
 	if judged || c != contactOpened && last.contact == c { // further reads and timeouts do not prolong a trial
 		return
 	}
+
 	x.trials[t.ID] = trial{t, c, time.Now()}
 	select {
 	case x.started <- struct{}{}:
@@ -197,6 +199,7 @@ func (w *worker) sparesServer() bool {
 	if !ok || !e.Confirmed && time.Since(w.processSeen) >= quietPeriod {
 		return false
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.clearStatus()
@@ -204,6 +207,7 @@ func (w *worker) sparesServer() bool {
 	if running := w.prober.exits.running; running != nil && !running(w.target.PID) {
 		w.active.Up = new(false)
 	}
+
 	what := fmt.Sprintf("the server exited right after the probe's login at %s: ", e.At.UTC().Format(time.RFC3339))
 	if e.Confirmed {
 		w.active.Stopped = what + "find the cause in its log, then change any setting of the probe to try again"

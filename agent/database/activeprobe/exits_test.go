@@ -67,6 +67,7 @@ func (s *supervised) runAgent(t *testing.T, each func(p *Prober, second int)) *s
 			each(p, second)
 		}
 	}
+
 	result := p.Results()["a"]
 	cancel()
 	require.NoError(t, <-done)
@@ -86,6 +87,7 @@ func TestALoginThatEndsTheServerIsNotRepeated(t *testing.T) {
 			require.Contains(t, a.Stopped, "the server exited right after the probe's login")
 			require.Nil(t, a.Up, "a server that is not asked is not down")
 		}
+
 		s.onLogin = func() error { return nil }
 		s.spec.Read += time.Second
 		a := s.runAgent(t, nil)
@@ -148,7 +150,8 @@ func TestKillsOfAHungServerDoNotStopTheProbe(t *testing.T) {
 }
 
 func TestAZombieHasExited(t *testing.T) {
-	p, child := New(nil, nil), exec.Command("sleep", "600")
+	p := New(nil, nil)
+	child := exec.Command("sleep", "600")
 	p.WatchExits("/proc")
 	require.NoError(t, child.Start())
 	running := p.exits.running(child.Process.Pid)

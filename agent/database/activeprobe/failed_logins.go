@@ -75,6 +75,7 @@ func (r *refusals) restore(data []byte) error {
 	if len(data) == 0 {
 		return nil
 	}
+
 	var k storedRefusals
 	if err := json.Unmarshal(data, &k); err != nil {
 		return fmt.Errorf("read failed logins: %w", err)
@@ -82,6 +83,7 @@ func (r *refusals) restore(data []byte) error {
 	if len(k.Key) != len(r.key) {
 		return errors.New("read failed logins: the file has no key")
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.key = [32]byte(k.Key)
@@ -94,6 +96,7 @@ func (r *refusals) restore(data []byte) error {
 		}
 		r.by[id] = f
 	}
+
 	r.evictOldest()
 	return nil
 }
@@ -138,7 +141,10 @@ func (r *refusals) refuse(id, secret string, last, locked bool) {
 	if last || locked {
 		f.Count = max(f.Count, maxRefusals)
 	}
-	f.Secret, f.At, f.Locked = secret, time.Now(), locked
+
+	f.Secret = secret
+	f.At = time.Now()
+	f.Locked = locked
 	r.by[id] = f
 	r.evictOldest()
 	r.persist()
@@ -184,6 +190,7 @@ func (w *worker) cannotLogIn(f *Failure, greeted bool) {
 	if f != nil {
 		w.failed(state.ProbeRead, 0, f)
 	}
+
 	wait, stopped := w.retryDelay()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -192,11 +199,13 @@ func (w *worker) cannotLogIn(f *Failure, greeted bool) {
 		up := true
 		w.active.Up = &up
 	}
+
 	w.active.Stopped = ""
 	until := "the secret's content changes"
 	if w.target.Spec.SocketUser != "" {
 		until = "the probe's settings change"
 	}
+
 	switch {
 	case f != nil: // f is the cause, so do not report earlier rejections
 	case stopped && wait > 0:
@@ -211,7 +220,8 @@ func (w *worker) cannotLogIn(f *Failure, greeted bool) {
 // recordLateRejection records a login rejection that arrived while the connection was closing.
 func (w *worker) recordLateRejection(c *call) {
 	var f *Failure
-	if w.session == nil && c.out.session == nil && errors.As(c.out.err, &f) && f.Reason == ReasonAuth && !w.switchesToTCP(f) && !w.switchesPassword(f) {
+	if w.session == nil && c.out.session == nil && errors.As(c.out.err, &f) && f.Reason == ReasonAuth && !w.switchesToTCP(f) &&
+		!w.switchesPassword(f) {
 		w.loginRejected(f)
 	}
 }

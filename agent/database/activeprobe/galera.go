@@ -32,7 +32,10 @@ func (s *mysqlSession) galera(r *reading) (detached bool, err error) {
 	}
 
 	r.multiPrimary = true
-	const donor, synced = "2", "4"
+	const (
+		donor  = "2"
+		synced = "4"
+	)
 	switch component, local := status["wsrep_cluster_status"], status["wsrep_local_state"]; {
 	case !strings.EqualFold(component, "Primary"):
 		r.note = "the Galera node is not in the primary component: check wsrep_cluster_status"
@@ -40,9 +43,11 @@ func (s *mysqlSession) galera(r *reading) (detached bool, err error) {
 		r.note = "the Galera node is not synchronized: check wsrep_local_state_comment"
 	default:
 		r.replication.Group = status["wsrep_cluster_state_uuid"] // a node that has not joined reports zeros
-		r.copy, r.votes = state.CopyCurrent, new(true)
+		r.copy = state.CopyCurrent
+		r.votes = new(true)
 		return false, nil
 	}
-	r.role, r.replicating = "", new(false)
+	r.role = ""
+	r.replicating = new(false)
 	return true, nil
 }

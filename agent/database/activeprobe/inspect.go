@@ -58,7 +58,8 @@ func (p *Prober) Waits(id string, wanted bool) (*locktree.Graph, string) {
 
 	x.waitsWanted = wanted
 	if !wanted || time.Since(x.waitsDue) > 2*timeout {
-		x.graph, w.active.AwaitedStandby = nil, ""
+		x.graph = nil
+		w.active.AwaitedStandby = ""
 	}
 
 	if wanted {
@@ -82,9 +83,11 @@ func (w *worker) inspect(ctx context.Context) {
 	if !w.target.Engine.Description().Inspected || w.awaitsStalled() {
 		return
 	}
+
 	w.mu.Lock()
 	w.inspection.forgetStatements()
-	x, texts := w.inspection, slices.Sorted(maps.Keys(w.inspection.watched))
+	x := w.inspection
+	texts := slices.Sorted(maps.Keys(w.inspection.watched))
 	w.mu.Unlock()
 	if s, ok := w.session.(durabilityReader); ok && w.fails == 0 && w.result().Role != "" && time.Now().After(x.durabilityDue) {
 		w.runOptional(ctx, func() error { return w.updateDurability(s) })
@@ -92,6 +95,7 @@ func (w *worker) inspect(ctx context.Context) {
 	if s, ok := w.session.(waitsReader); ok && x.waitsWanted && time.Now().After(x.waitsDue) {
 		w.runOptional(ctx, func() error { return w.updateWaits(s) })
 	}
+
 	if s, ok := w.session.(statisticsReader); ok && w.fails == 0 && len(texts) > 0 && time.Now().After(x.statisticsDue) {
 		w.runOptional(ctx, func() error { return w.updateStatistics(s, texts) })
 	}
@@ -129,22 +133,27 @@ func (w *worker) finishOptional() {
 }
 
 func (w *worker) updateWaits(s waitsReader) error {
-	g, pause := locktree.NewGraph(time.Now()), unblockedPause
+	g := locktree.NewGraph(time.Now())
+	pause := unblockedPause
 	err := s.readWaits(g)
 	switch {
 	case err != nil:
-		g, pause = locktree.NewGraph(g.Time), maxWaitsPause
+		g = locktree.NewGraph(g.Time)
+		pause = maxWaitsPause
 		g.Note("lock waits cannot be read: " + asFailure(err).Error())
 	case len(g.Waiters()) > 0:
 		pause = blockedPause
 	}
+
 	var standby string
 	if err == nil {
 		standby, err = readStandby(s, g)
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.inspection.graph, w.active.AwaitedStandby = g, standby
+	w.inspection.graph = g
+	w.active.AwaitedStandby = standby
 	w.inspection.waitsDue = time.Now().Add(min(max(pause, slowFactor*time.Since(g.Time)), maxWaitsPause))
 	return err
 }
@@ -155,17 +164,22 @@ func (w *worker) updateCounters(s countersReader) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	x := &w.inspection
-	x.countersDue, w.active.Counters = time.Now().Add(countersPeriod), nil
+	x.countersDue = time.Now().Add(countersPeriod)
+	w.active.Counters = nil
 	if err != nil {
 		if asFailure(err).Reason == ReasonDenied {
 			x.countersDue = time.Now().Add(deniedPause)
 		}
 		return err
 	}
+
 	totals := counters{}
 	for name, n := range now {
 		totals[name] = x.totals[name] + n - min(n, x.reported[name])
 	}
-	x.reported, x.totals, w.active.Counters = now, totals, totals
+
+	x.reported = now
+	x.totals = totals
+	w.active.Counters = totals
 	return nil
 }

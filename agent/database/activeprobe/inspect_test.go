@@ -38,7 +38,8 @@ func (s *inspected) readCounters() (counters, error) {
 }
 
 func TestOptionalQueries(t *testing.T) {
-	f, s := newFake(), &inspected{}
+	f := newFake()
+	s := &inspected{}
 	login := func(c net.Conn, t Target, l *Login) (_ session, err error) {
 		s.session, err = f.login(c, t, l)
 		return s, err

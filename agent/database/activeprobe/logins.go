@@ -41,6 +41,7 @@ func LoginOf(data map[string][]byte, tls string) (*Login, error) {
 	for _, v := range data {
 		clear(v)
 	}
+
 	switch {
 	case !hasUser:
 		return nil, fmt.Errorf("the secret has no key %q", KeyUsername)
@@ -102,14 +103,23 @@ func (f File) Specs() (map[string]state.ProbeSpec, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out := map[string]state.ProbeSpec{}
 	var errs []error
 	for id, e := range all {
-		s := state.ProbeSpec{Secret: f.Path, SocketUser: e.SocketUser, Read: 5 * time.Second, Write: e.Write, Database: e.Database, TLS: e.TLS}
+		s := state.ProbeSpec{
+			Secret:     f.Path,
+			SocketUser: e.SocketUser,
+			Read:       5 * time.Second,
+			Write:      e.Write,
+			Database:   e.Database,
+			TLS:        e.TLS,
+		}
 		s.Plans = e.Plans
 		if e.SocketUser != "" && e.Username == "" && len(e.Password) == 0 {
 			s.Secret = ""
 		}
+
 		e.wipe()
 		if s.Write == "" {
 			s.Write = state.WriteOff
@@ -117,6 +127,7 @@ func (f File) Specs() (map[string]state.ProbeSpec, error) {
 		if s.TLS == "" {
 			s.TLS = state.TLSDisable
 		}
+
 		var err1, err2 error
 		if e.Read != "" {
 			s.Read, err1 = time.ParseDuration(e.Read)
@@ -127,6 +138,7 @@ func (f File) Specs() (map[string]state.ProbeSpec, error) {
 		if e.WritePeriod != "" {
 			s.WritePeriod, err2 = time.ParseDuration(e.WritePeriod)
 		}
+
 		if err := errors.Join(err1, err2, CheckSpec(s)); err != nil {
 			errs = append(errs, fmt.Errorf("instance %q: %w", id, err))
 			continue
@@ -142,6 +154,7 @@ func (f File) Login(_ context.Context, t Target) (*Login, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var l *Login
 	for id, e := range all {
 		if id == cmp.Or(t.LoginID, t.ID) {
@@ -149,6 +162,7 @@ func (f File) Login(_ context.Context, t Target) (*Login, error) {
 		}
 		e.wipe()
 	}
+
 	switch {
 	case l == nil:
 		return nil, fmt.Errorf("logins file has no entry for instance %q", t.ID)
@@ -173,9 +187,12 @@ func (f File) read() (map[string]*entry, error) {
 	if err != nil {
 		return nil, fmt.Errorf("stat logins file: %w", err)
 	}
+
 	if !st.Mode().IsRegular() || st.Mode().Perm()&0o177 != 0 {
-		return nil, fmt.Errorf("logins file %s has mode %v: it must be a regular file with mode 0600, so that others cannot read it", f.Path, st.Mode())
+		return nil, fmt.Errorf("logins file %s has mode %v: it must be a regular file with mode 0600, so that others cannot read it",
+			f.Path, st.Mode())
 	}
+
 	data, err := io.ReadAll(io.LimitReader(file, maxFile+1))
 	defer clear(data)
 	if err != nil {
@@ -197,6 +214,7 @@ func parseLogins(data []byte) (map[string]*entry, error) {
 		}
 		return nil, errors.New("logins file must map each instance to an object with string values, and true or false for plans")
 	}
+
 	for id, e := range all {
 		if e == nil {
 			return nil, fmt.Errorf("logins file has an empty entry for instance %q", id)

@@ -35,13 +35,22 @@ func loginMongoDB(conn net.Conn, t Target, l *Login) (session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, db := &mongodb{conn: conn}, cmp.Or(t.Spec.Database, "admin")
+
+	s := &mongodb{conn: conn}
+	db := cmp.Or(t.Spec.Database, "admin")
 	// The server accepts client metadata only in the first hello.
-	client := bson.D{{Key: "application", Value: bson.D{{Key: "name", Value: "mooring"}}}, {Key: "driver", Value: bson.D{{Key: "name", Value: "mooring"}, {Key: "version", Value: "1"}}}, {Key: "os", Value: bson.D{{Key: "type", Value: "Linux"}}}}
+	client := bson.D{
+		{
+			Key:   "application",
+			Value: bson.D{{Key: "name", Value: "mooring"}},
+		}, {Key: "driver", Value: bson.D{{Key: "name", Value: "mooring"}, {Key: "version", Value: "1"}}},
+		{Key: "os", Value: bson.D{{Key: "type", Value: "Linux"}}},
+	}
 	h, err := s.hello(bson.E{Key: "client", Value: client}, bson.E{Key: "saslSupportedMechs", Value: db + "." + l.Username})
 	if err != nil {
 		return nil, err
 	}
+
 	is := func(name string) bool { v, _ := h.Lookup(name).BooleanOK(); return v }
 	switch router, _ := h.Lookup("msg").StringValueOK(); {
 	case is("arbiterOnly"):
@@ -50,6 +59,7 @@ func loginMongoDB(conn net.Conn, t Target, l *Login) (session, error) {
 		// The member may not have replicated the accounts yet, and would reject a correct password.
 		return nil, &Failure{Reason: ReasonStarting, Detail: "the server is neither primary nor secondary yet"}
 	}
+
 	var can []string
 	if list, ok := h.Lookup("saslSupportedMechs").ArrayOK(); ok {
 		values, err := list.Values()
@@ -86,6 +96,7 @@ func (s *mongodb) do(db string, command ...bson.E) (bson.Raw, error) {
 	if err != nil {
 		return nil, &Failure{Reason: ReasonError, Detail: "the command cannot be encoded"}
 	}
+
 	s.last++
 	order := binary.LittleEndian
 	message := make([]byte, mongoHeaderSize, mongoHeaderSize+len(asked))
@@ -95,14 +106,18 @@ func (s *mongodb) do(db string, command ...bson.E) (bson.Raw, error) {
 	if _, err := s.conn.Write(append(message, asked...)); err != nil {
 		return nil, transportFailure(err)
 	}
+
 	var front [mongoHeaderSize]byte
 	if _, err := io.ReadFull(s.conn, front[:]); err != nil {
 		return nil, transportFailure(err)
 	}
+
 	size := order.Uint32(front[:])
-	if size < mongoHeaderSize || size > maxReply || order.Uint32(front[8:]) != s.last || order.Uint32(front[12:]) != mongoMessage || order.Uint32(front[16:]) != 0 || front[20] != 0 {
+	if size < mongoHeaderSize || size > maxReply || order.Uint32(front[8:]) != s.last || order.Uint32(front[12:]) != mongoMessage ||
+		order.Uint32(front[16:]) != 0 || front[20] != 0 {
 		return nil, errProtocol
 	}
+
 	answer := make(bson.Raw, size-mongoHeaderSize)
 	if _, err := io.ReadFull(s.conn, answer); err != nil {
 		return nil, transportFailure(err)
@@ -122,6 +137,7 @@ func mongoFailure(answer bson.Raw) error {
 	if !ok {
 		return errProtocol
 	}
+
 	f := &Failure{Reason: ReasonError, Detail: fmt.Sprintf("error %d", code), Answered: true}
 	switch code {
 	case 18, 11, 334: // AuthenticationFailed, UserNotFound, MechanismUnavailable
@@ -154,17 +170,22 @@ func (s *mongodb) hello(more ...bson.E) (bson.Raw, error) {
 
 // authenticate logs in with SCRAM, which does not send the password.
 func (s *mongodb) authenticate(db string, l *Login, can []string) error {
-	name, password, prepare := "SCRAM-SHA-256", unsafeString(l.Password), scram.SHA256.NewClient
+	name := "SCRAM-SHA-256"
+	password := unsafeString(l.Password)
+	prepare := scram.SHA256.NewClient
 	if !slices.Contains(can, name) && slices.Contains(can, "SCRAM-SHA-1") {
 		sum := md5.Sum([]byte(l.Username + ":mongo:" + password))
-		name, password, prepare = "SCRAM-SHA-1", hex.EncodeToString(sum[:]), scram.SHA1.NewClientUnprepped
+		name = "SCRAM-SHA-1"
+		password = hex.EncodeToString(sum[:])
+		prepare = scram.SHA1.NewClientUnprepped
 	}
 	client, err := prepare(l.Username, password, "")
 	if err != nil {
 		return &Failure{Reason: ReasonSecret, Detail: "username or password contains characters that MongoDB does not allow"}
 	}
 	talk := client.NewConversation()
-	command, payload := []bson.E{{Key: "saslStart", Value: 1}, {Key: "mechanism", Value: name}}, []byte(nil)
+	command := []bson.E{{Key: "saslStart", Value: 1}, {Key: "mechanism", Value: name}}
+	payload := []byte(nil)
 	for {
 		if !iterationsWithinLimit(payload) {
 			return errProtocol
@@ -217,6 +238,7 @@ func (s *mongodb) Read() (reading, error) {
 	if err != nil {
 		return reading{}, err
 	}
+
 	r := roleOf(h)
 	if r.role != state.RoleReplica {
 		return r, nil
@@ -227,16 +249,19 @@ func (s *mongodb) Read() (reading, error) {
 			return reading{}, err
 		}
 	}
+
 	members, err := s.do("admin", bson.E{Key: "replSetGetStatus", Value: 1}, bson.E{Key: "maxTimeMS", Value: serverTimeout.Milliseconds()})
 	var f *Failure
 	switch {
 	case errors.As(err, &f) && f.Answered:
-		r.partial, r.note = f, membersUnreadable
+		r.partial = f
+		r.note = membersUnreadable
 	case err != nil:
 		return reading{}, err
 	default:
 		voters, _ := members.Lookup("votingMembersCount").AsInt64OK()
-		r.lag, r.voters = memberLag(members), int(voters)
+		r.lag = memberLag(members)
+		r.voters = int(voters)
 	}
 	return r, nil
 }
@@ -272,6 +297,7 @@ func roleOf(h bson.Raw) reading {
 	if kind, _ := h.Lookup("msg").StringValueOK(); kind == "isdbgrid" {
 		return reading{}
 	}
+
 	writes := is("isWritablePrimary") || is("ismaster")
 	readOnly := !writes
 	r := reading{readOnly: &readOnly}
@@ -283,6 +309,7 @@ func roleOf(h bson.Raw) reading {
 		r.role = state.RoleReplica
 		r.replication.Upstream, _ = h.Lookup("primary").StringValueOK()
 	}
+
 	if r.replication.Group == "" {
 		if is("isreplicaset") { // it was removed from its set, or has no configuration
 			r.copy = state.CopyRecovering
@@ -293,6 +320,7 @@ func roleOf(h bson.Raw) reading {
 	if !is("passive") {
 		r.votes = new(true)
 	}
+
 	switch {
 	case is("arbiterOnly"):
 		r.copy = state.CopyNoData
@@ -316,11 +344,13 @@ func memberLag(status bson.Raw) *time.Duration {
 	if err != nil {
 		return nil
 	}
+
 	for _, v := range members {
 		m, ok := v.DocumentOK()
 		if !ok {
 			return nil
 		}
+
 		// The precision is milliseconds, or seconds before MongoDB 5.
 		at, ok := m.Lookup("lastAppliedWallTime").TimeOK()
 		if !ok {
@@ -333,9 +363,11 @@ func memberLag(status bson.Raw) *time.Duration {
 			own = at
 		}
 	}
+
 	if own.Unix() <= 0 || source.Unix() <= 0 {
 		return nil
 	}
+
 	lag := max(0, source.Sub(own))
 	return &lag
 }
@@ -355,14 +387,18 @@ func (s *mongodb) execute(words ...string) ([][]string, error) {
 	if err := bson.UnmarshalExtJSON([]byte(words[0]), false, &command); err != nil {
 		return nil, &Failure{Reason: ReasonError, Detail: "the command is not valid JSON", Answered: true}
 	}
+
 	db := "admin"
 	if last := len(command) - 1; last > 0 && command[last].Key == "$db" {
-		db, command = fmt.Sprint(command[last].Value), command[:last]
+		db = fmt.Sprint(command[last].Value)
+		command = command[:last]
 	}
+
 	answer, err := s.do(db, command...)
 	if err != nil {
 		return nil, err
 	}
+
 	row := make([]string, len(words)-1)
 	for i, path := range words[1:] {
 		v := answer.Lookup(strings.Split(path, "/")...)

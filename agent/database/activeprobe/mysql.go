@@ -31,16 +31,23 @@ func loginMySQL(conn net.Conn, t Target, l *Login) (session, error) {
 
 // connectMySQL logs in without sending a statement.
 func connectMySQL(conn net.Conn, t Target, l *Login) (*mysqlSession, error) {
-	cfg, greeting := mysql.NewConfig(), &greetingCheck{Conn: conn}
-	cfg.User, cfg.Passwd, cfg.DBName = l.Username, unsafeString(l.Password), t.Spec.Database
-	cfg.Net, cfg.Addr, cfg.DialFunc = "tcp", "127.0.0.1:3306", dialOnce(greeting)
+	cfg := mysql.NewConfig()
+	greeting := &greetingCheck{Conn: conn}
+	cfg.User = l.Username
+	cfg.Passwd = unsafeString(l.Password)
+	cfg.DBName = t.Spec.Database
+	cfg.Net = "tcp"
+	cfg.Addr = "127.0.0.1:3306"
+	cfg.DialFunc = dialOnce(greeting)
 	if unixSocket(conn) {
 		// Over a unix socket, caching_sha2_password does not need the server's public key.
-		cfg.Net, cfg.Addr = "unix", "/"
+		cfg.Net = "unix"
+		cfg.Addr = "/"
 	}
 	cfg.Logger = &mysql.NopLogger{}
 	cfg.MaxAllowedPacket = maxReply
-	cfg.CheckConnLiveness, cfg.InterpolateParams = false, true
+	cfg.CheckConnLiveness = false
+	cfg.InterpolateParams = true
 	var err error
 
 	cfg.TLS, err = tlsConfigOf(t, l)
@@ -128,6 +135,7 @@ func (s *mysqlSession) Read() (reading, error) {
 	if err != nil {
 		return reading{}, err
 	}
+
 	r := reading{role: state.RolePrimary, readOnly: readOnly}
 	if err := s.replication(&r); err != nil {
 		return reading{}, err
@@ -135,13 +143,15 @@ func (s *mysqlSession) Read() (reading, error) {
 	if r.role != state.RoleReplica || !s.heartbeat {
 		return r, nil
 	}
+
 	age, err := s.query(mysqlAge)
 	var f *Failure
 	switch {
 	case err == nil && len(age) == 1 && age[0]["age"] != "":
 		r.heartbeatAge = secondsOf([]byte(age[0]["age"]))
 	case errors.As(err, &f) && f.Answered:
-		r.partial, r.note = f, cmp.Or(r.note, heartbeatUnreadable)
+		r.partial = f
+		r.note = cmp.Or(r.note, heartbeatUnreadable)
 	case err != nil:
 		return r, err
 	}
@@ -170,11 +180,14 @@ func (s *mysqlSession) replication(r *reading) error {
 	if done, err := s.group(r); done || err != nil {
 		return err
 	}
+
 	channels, err := s.status()
 	var f *Failure
 	switch {
 	case errors.As(err, &f) && f.Reason == ReasonDenied:
-		r.partial, r.note, r.role = f, noteStatus, ""
+		r.partial = f
+		r.note = noteStatus
+		r.role = ""
 		if *r.readOnly {
 			r.role = state.RoleReplica
 		}
@@ -193,7 +206,8 @@ func (s *mysqlSession) replication(r *reading) error {
 		r.replicating, r.note = replicating(channels)
 		r.note = strings.TrimPrefix(r.note+"; "+noteHalted, "; ")
 	case *r.readOnly:
-		r.role, r.copy = "", cmp.Or(r.copy, state.CopyStopped)
+		r.role = ""
+		r.copy = cmp.Or(r.copy, state.CopyStopped)
 	}
 	return nil
 }
@@ -213,16 +227,20 @@ func (s *mysqlSession) group(r *reading) (bool, error) {
 	if s.maria {
 		return false, nil
 	}
+
 	name, err := s.query("SHOW /* mooring */ GLOBAL VARIABLES LIKE 'group_replication_group_name'")
 	if err != nil || len(name) != 1 || name[0]["Value"] == "" {
 		return false, err
 	}
-	r.role, r.replication.Group = "", name[0]["Value"]
+
+	r.role = ""
+	r.replication.Group = name[0]["Value"]
 	rows, err := s.query(mysqlMember)
 	var f *Failure
 	switch {
 	case errors.As(err, &f) && f.Answered:
-		r.partial, r.note = f, noteGroup
+		r.partial = f
+		r.note = noteGroup
 		if f.Reason == ReasonSchema {
 			r.note = "Group Replication roles require MySQL 8.0 or later"
 		}
@@ -230,25 +248,34 @@ func (s *mysqlSession) group(r *reading) (bool, error) {
 	case err != nil:
 		return false, err
 	}
+
 	var member map[string]string
 	if len(rows) == 1 {
 		member = rows[0]
 	}
+
 	switch member["state"] + " " + member["role"] {
 	case "ONLINE PRIMARY":
-		r.role, r.copy, r.votes = state.RolePrimary, state.CopyCurrent, new(true)
+		r.role = state.RolePrimary
+		r.copy = state.CopyCurrent
+		r.votes = new(true)
 		// A read-only primary may be replicating from another group.
 		if outside := member["outside"]; outside != "" {
 			r.replicating = new(outside == "1")
 		}
 		return !*r.readOnly, nil
 	case "ONLINE SECONDARY":
-		r.role, r.lag, r.replicating = state.RoleReplica, secondsOf([]byte(member["behind"])), new(true)
+		r.role = state.RoleReplica
+		r.lag = secondsOf([]byte(member["behind"]))
+		r.replicating = new(true)
 		r.votes = new(true)
 	case "RECOVERING SECONDARY":
-		r.role, r.copy, r.votes = state.RoleReplica, state.CopyRecovering, new(true)
+		r.role = state.RoleReplica
+		r.copy = state.CopyRecovering
+		r.votes = new(true)
 	default:
-		r.note, r.replicating = "the server is not an online member of its replication group", new(false)
+		r.note = "the server is not an online member of its replication group"
+		r.replicating = new(false)
 	}
 	return true, nil
 }
@@ -298,6 +325,7 @@ func replicating(channels []map[string]string) (*bool, string) {
 		if strings.HasPrefix(c["Channel_Name"], "group_replication_") {
 			continue
 		}
+
 		for _, half := range []struct{ running, errno, message string }{
 			{"Replica_IO_Running", "Last_IO_Errno", "the replication I/O thread is not running"},
 			{"Replica_SQL_Running", "Last_SQL_Errno", "the replication SQL thread is not running"},
@@ -325,7 +353,8 @@ func channelLag(channels []map[string]string) (lag *time.Duration, bytes *int64)
 		if l := secondsOf([]byte(column(c, "Seconds_Behind_Source"))); l != nil && (lag == nil || *l > *lag) {
 			lag = l
 		}
-		read, done := bytesOf([]byte(column(c, "Read_Source_Log_Pos"))), bytesOf([]byte(column(c, "Exec_Source_Log_Pos")))
+		read := bytesOf([]byte(column(c, "Read_Source_Log_Pos")))
+		done := bytesOf([]byte(column(c, "Exec_Source_Log_Pos")))
 		if read == nil || done == nil || column(c, "Source_Log_File") != column(c, "Relay_Source_Log_File") {
 			continue
 		}
@@ -368,11 +397,13 @@ func (s *mysqlSession) rows(sql string, args ...string) (names []string, out [][
 	if !ok {
 		return nil, nil, &Failure{Reason: ReasonError, Detail: "the driver has no queries"}
 	}
+
 	s.own.record(sqltext.MySQL|sqltext.Complete, []byte(sql))
 	rows, err := q.QueryContext(context.Background(), sql, named(args))
 	if err != nil {
 		return nil, nil, mysqlFailure(err, true)
 	}
+
 	names = rows.Columns()
 	values := make([]driver.Value, len(names))
 	for {
@@ -385,6 +416,7 @@ func (s *mysqlSession) rows(sql string, args ...string) (names []string, out [][
 		}
 		out = append(out, row)
 	}
+
 	if !errors.Is(err, io.EOF) {
 		return nil, nil, mysqlFailure(err, true)
 	}
@@ -429,7 +461,8 @@ func mysqlFailure(err error, loggedIn bool) error {
 	var my *mysql.MySQLError
 	if !errors.As(err, &my) {
 		switch {
-		case errors.Is(err, mysql.ErrCleartextPassword), errors.Is(err, mysql.ErrNativePassword), errors.Is(err, mysql.ErrOldPassword), errors.Is(err, mysql.ErrUnknownPlugin):
+		case errors.Is(err, mysql.ErrCleartextPassword), errors.Is(err, mysql.ErrNativePassword), errors.Is(err, mysql.ErrOldPassword),
+			errors.Is(err, mysql.ErrUnknownPlugin):
 			return &Failure{Reason: ReasonAuth, Detail: "the account requires an authentication method that the probe does not allow"}
 		case errors.Is(err, mysql.ErrNoTLS):
 			return &Failure{Reason: ReasonTLS, Detail: "the server has no TLS"}
@@ -438,6 +471,7 @@ func mysqlFailure(err error, loggedIn bool) error {
 		}
 		return tlsOrTransport(err)
 	}
+
 	f := &Failure{Reason: ReasonError, Detail: fmt.Sprintf("error %d", my.Number), Answered: loggedIn}
 	switch my.Number {
 	case 1045, 1698, 1862, 1820, 3118, 4151, 1251, 1524:
@@ -448,7 +482,8 @@ func mysqlFailure(err error, loggedIn bool) error {
 	case 3955, 4150:
 		// Failed logins from any client reached FAILED_LOGIN_ATTEMPTS (MySQL) or max_password_errors
 		// (MariaDB).
-		f.Reason, f.Locked = ReasonAuth, true
+		f.Reason = ReasonAuth
+		f.Locked = true
 	case 1044, 1130, 1142, 1143, 1227, 1370, 1401: // 1401 is for XA RECOVER without XA_RECOVER_ADMIN
 		f.Reason = ReasonDenied
 	case 1356: // the definer or the invoker of a view cannot read its tables
@@ -464,7 +499,8 @@ func mysqlFailure(err error, loggedIn bool) error {
 	case 1040:
 		f.Reason = ReasonBusy
 	case 1203, 1226, 1129: // the limits of one account, or a blocked host
-		f.Reason, f.ownLimit = ReasonBusy, true
+		f.Reason = ReasonBusy
+		f.ownLimit = true
 	case 1205, 1969, 3024, 1317, 4012: // 4012 is from OceanBase
 		f.Reason = ReasonTimeout
 	case 1290, 1836, 1792:

@@ -18,7 +18,8 @@ type greetingCheck struct {
 func (c *greetingCheck) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if !c.checked && n > 4 && b[4] != 0xff { // an error can replace the greeting
-		size, version := 4+int(b[0])+int(b[1])<<8, b[4]
+		size := 4 + int(b[0]) + int(b[1])<<8
+		version := b[4]
 
 		c.failed = size < minGreeting || b[2]|b[3] != 0 || version != 10
 		if c.failed {

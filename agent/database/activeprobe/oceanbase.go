@@ -30,12 +30,14 @@ func loginOceanBase(conn net.Conn, t Target, l *Login) (session, error) {
 	default:
 		err = my.prepare()
 	}
+
 	if err != nil {
 		return nil, err
 	}
 	if err := my.set(fmt.Sprintf("ob_query_timeout=%d", serverTimeout.Microseconds())); err != nil {
 		return nil, err
 	}
+
 	_, tenant, _ := strings.Cut(l.Username, "@")
 	return oceanBase{my, tenant != "" && tenant != "sys", login.oracle}, nil
 }
@@ -59,6 +61,7 @@ func (s oceanBase) Read() (reading, error) {
 	if s.oracle {
 		sql = oracleLogStreams
 	}
+
 	streams, err := s.query(sql)
 	var f *Failure
 	if errors.As(err, &f) && f.Answered {
@@ -67,9 +70,11 @@ func (s oceanBase) Read() (reading, error) {
 	if err != nil {
 		return reading{}, err
 	}
+
 	r := parseLogStreams(streams)
 	if !s.userTenant {
-		r.role, r.note = "", noteSys
+		r.role = ""
+		r.note = noteSys
 	}
 	return r, nil
 }
@@ -85,7 +90,9 @@ const firstStream = "1"
 // The lag is the highest of all streams. An idle stream still gets ten entries per second.
 func parseLogStreams(streams []map[string]string) reading {
 	var r reading
-	leads, first, writable := 0, false, false
+	leads := 0
+	first := false
+	writable := false
 	for _, s := range streams {
 		if s["mode"] == "APPEND" {
 			writable = true
@@ -99,6 +106,7 @@ func parseLogStreams(streams []map[string]string) reading {
 			r.lag = lag
 		}
 	}
+
 	readOnly := !writable
 	switch {
 	case len(streams) == 0:
@@ -112,6 +120,7 @@ func parseLogStreams(streams []map[string]string) reading {
 	default:
 		r.note = noteSeveral
 	}
+
 	r.readOnly = &readOnly
 	return r
 }

@@ -22,8 +22,10 @@ const (
 
 // Offsets and bits in the packets of a login, including their header (ob_mysql_packet.h in OceanBase).
 const (
-	oracleCapabilityAt, oracleCapability = 7, 1 << 3 // bit 27, OB_CLIENT_SUPPORT_ORACLE_MODE
-	oracleStatusAt, oracleStatus         = 7, 1 << 2 // OB_SERVER_STATUS_RESERVED_OR_ORACLE_MODE
+	oracleCapabilityAt = 7
+	oracleCapability   = 1 << 3 // bit 27, OB_CLIENT_SUPPORT_ORACLE_MODE
+	oracleStatusAt     = 7
+	oracleStatus       = 1 << 2 // OB_SERVER_STATUS_RESERVED_OR_ORACLE_MODE
 )
 
 // oracleLogin adds the capability that a tenant in Oracle mode requires to a cleartext login, and reads the tenant's
@@ -48,7 +50,8 @@ func (c *oracleLogin) Write(b []byte) (int, error) {
 func (c *oracleLogin) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if !c.done && n > oracleStatusAt && b[3] > 0 && b[4] == 0 {
-		c.oracle, c.done = b[oracleStatusAt]&oracleStatus != 0, true
+		c.oracle = b[oracleStatusAt]&oracleStatus != 0
+		c.done = true
 	}
 	return n, err
 }

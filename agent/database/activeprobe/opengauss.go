@@ -64,7 +64,8 @@ func loginOpenGauss(conn net.Conn, t Target, l *Login) (session, error) {
 	}
 
 	hello := &pgproto3.StartupMessage{ProtocolVersion: gaussVersion, Parameters: maps.Clone(cfg.RuntimeParams)}
-	hello.Parameters["user"], hello.Parameters["database"] = l.Username, cfg.Database
+	hello.Parameters["user"] = l.Username
+	hello.Parameters["database"] = cfg.Database
 	if err := sendMessage(conn, hello); err != nil {
 		return nil, err
 	}
@@ -85,6 +86,7 @@ func authenticateGauss(conn net.Conn, l *Login) error {
 		if err != nil {
 			return err
 		}
+
 		switch kind {
 		case 'R':
 			answer, err := gaussAnswer(body, l)
@@ -116,7 +118,9 @@ func authenticateGauss(conn net.Conn, l *Login) error {
 // (sendAuthRequest in src/common/backend/libpq/auth.cpp).
 func gaussAnswer(asked []byte, l *Login) (string, error) {
 	const (
-		letIn, byMD5, bySHA256 = 0, 5, 10
+		letIn    = 0
+		byMD5    = 5
+		bySHA256 = 10
 		// byMD5ForSHA256 is what an md5 rule asks of an account whose password is stored with sha256.
 		byMD5ForSHA256 = 11
 		storedSHA256   = 2
@@ -124,7 +128,9 @@ func gaussAnswer(asked []byte, l *Login) (string, error) {
 	if len(asked) < 4 {
 		return "", errProtocol
 	}
-	kind, rest := binary.BigEndian.Uint32(asked), asked[4:]
+
+	kind := binary.BigEndian.Uint32(asked)
+	rest := asked[4:]
 	switch {
 	case kind == letIn:
 		return "", nil
@@ -144,7 +150,11 @@ func gaussAnswer(asked []byte, l *Login) (string, error) {
 		return "", &Failure{Reason: ReasonAuth, Detail: "the password is stored with sha256, but the rule in pg_hba.conf " +
 			"says md5: change the rule to sha256"}
 	}
-	return "", &Failure{Reason: ReasonAuth, Detail: fmt.Sprintf("the account uses an unsupported authentication method (%d): use sha256", kind)}
+
+	return "", &Failure{
+		Reason: ReasonAuth,
+		Detail: fmt.Sprintf("the account uses an unsupported authentication method (%d): use sha256", kind),
+	}
 }
 
 // gaussProof computes the client proof for a password (RFC 5802, and crypt_verify in

@@ -31,6 +31,7 @@ func dialPeer(ctx context.Context, files *safefile.Files, procRoot string, t Tar
 	if err != nil {
 		return nil, err // the process is gone
 	}
+
 	var conn net.Conn
 	id := 0
 	users, err := files.Read(procRoot, t.PID, "/etc/passwd", maxPasswdBytes)
@@ -40,6 +41,7 @@ func dialPeer(ctx context.Context, files *safefile.Files, procRoot string, t Tar
 	if err == nil {
 		conn, err = dialUnix(ctx, files, procRoot, t, id)
 	}
+
 	if err == nil || errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.EAGAIN) {
 		return conn, err
 	}
@@ -49,6 +51,7 @@ func dialPeer(ctx context.Context, files *safefile.Files, procRoot string, t Tar
 			return nil, nowhere
 		}
 	}
+
 	var errno syscall.Errno
 	if errors.As(err, &errno) {
 		err = errno // the rest of the message varies between attempts
@@ -88,6 +91,7 @@ func connectAs(id int, connect func() (net.Conn, error)) (conn net.Conn, err err
 	if id == os.Geteuid() {
 		return connect()
 	}
+
 	proc.OnDiscardedThread(func() {
 		const same = ^uintptr(0)
 		// The raw system call affects only this thread. syscall.Setresuid would affect all threads.

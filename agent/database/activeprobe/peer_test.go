@@ -16,6 +16,7 @@ func TestPeerLoginUsesTheServersUserID(t *testing.T) {
 	for name, id := range map[string]int{"mooring": 998, "mysql": 999, "root": 0, "nobody-here": 0, "broken": 0, "": 0} {
 		require.Equal(t, id, userID(passwd, name), name)
 	}
+
 	for _, c := range []struct {
 		uidMap   string
 		in, here int
@@ -29,6 +30,7 @@ func TestPeerLoginUsesTheServersUserID(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, c.here, here)
 	}
+
 	for _, uidMap := range []string{"", "0 524288 100\n", "x y z\n"} {
 		_, err := hostUID(uidMap, 998)
 		require.ErrorContains(t, err, "not mapped in the server's user namespace")
@@ -38,13 +40,15 @@ func TestPeerLoginUsesTheServersUserID(t *testing.T) {
 // socketSpec is spec without a secret.
 func socketSpec() state.ProbeSpec {
 	s := spec()
-	s.Secret, s.SocketUser = "", "mooring"
+	s.Secret = ""
+	s.SocketUser = "mooring"
 	return s
 }
 
 func TestPasswordlessLoginsAreRateLimited(t *testing.T) {
 	f := newFake()
-	f.secret, f.password = nil, "wanted all the same"
+	f.secret = nil
+	f.password = "wanted all the same"
 	probing(t, f, socketSpec(), func(t *testing.T, p *Prober) {
 		after(time.Hour)
 		require.Equal(t, 2, f.logins)

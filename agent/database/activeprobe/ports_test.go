@@ -18,7 +18,8 @@ import (
 func TestProbeFindsTheClientPort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var hung atomic.Bool
-		serve := speakMySQL("8.0.11-TiDB", saying{"VERSION": {rows: [][]string{{"v"}, {"8"}}}, "read_only": {rows: [][]string{{"ro"}, {"0"}}}})
+		serve := speakMySQL("8.0.11-TiDB",
+			saying{"VERSION": {rows: [][]string{{"v"}, {"8"}}}, "read_only": {rows: [][]string{{"ro"}, {"0"}}}})
 		p := New(newFake(), func(_ context.Context, t Target) (net.Conn, error) {
 			ours, theirs := net.Pipe()
 			go func() {

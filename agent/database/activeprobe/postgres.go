@@ -31,6 +31,7 @@ func offersTLS(conn net.Conn) (bool, error) {
 	if _, err := conn.Write([]byte{0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f}); err != nil {
 		return false, err
 	}
+
 	var answer [1]byte
 	if _, err := io.ReadFull(conn, answer[:]); err != nil {
 		return false, err
@@ -51,6 +52,7 @@ func driverConfig(t Target) (*pgconn.Config, error) {
 	if err != nil {
 		return nil, &Failure{Reason: ReasonError, Detail: "the driver cannot be configured"}
 	}
+
 	cfg.Database = cmp.Or(t.Spec.Database, dialectOf(t.Engine).database)
 	cfg.Fallbacks = nil
 	cfg.MaxProtocolMessageBodyLen = maxReply
@@ -68,7 +70,8 @@ func loginPostgres(conn net.Conn, t Target, l *Login) (session, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg.User, cfg.Password = l.Username, unsafeString(l.Password)
+	cfg.User = l.Username
+	cfg.Password = unsafeString(l.Password)
 
 	cfg.TLSConfig, err = tlsConfigOf(t, l)
 	if err != nil {
@@ -194,7 +197,8 @@ func (s *postgres) Read() (reading, error) {
 		case err == nil:
 			r.heartbeatAge = secondsOf(age[0])
 		case errors.As(err, &f) && f.Answered:
-			r.partial, r.note = f, heartbeatUnreadable
+			r.partial = f
+			r.note = heartbeatUnreadable
 		default:
 			return r, err
 		}
@@ -244,6 +248,7 @@ func (s *postgres) query(sql string, args ...[]byte) (rows []map[string]string, 
 	if result.Err != nil {
 		return nil, postgresFailure(result.Err, !s.pg.IsClosed())
 	}
+
 	for _, values := range result.Rows {
 		row := map[string]string{}
 		for i, f := range result.FieldDescriptions[:min(len(values), len(result.FieldDescriptions))] {
@@ -277,10 +282,12 @@ func postgresFailure(err error, answered bool) error {
 	if !errors.As(err, &pg) {
 		return tlsOrTransport(err)
 	}
+
 	f := &Failure{Reason: ReasonError, Detail: "SQLSTATE " + sqlstate(pg.Code), Answered: answered}
 	if strings.HasPrefix(pg.Code, "28") { // invalid authorization specification
 		f.Reason = ReasonAuth
 	}
+
 	// Insufficient resources, operator intervention, system errors and internal errors.
 	f.outage = slices.ContainsFunc([]string{"53", "57", "58", "XX"}, func(class string) bool { return strings.HasPrefix(pg.Code, class) })
 	switch pg.Code {
@@ -293,7 +300,8 @@ func postgresFailure(err error, answered bool) error {
 	case "08P01", "0A000": // a protocol violation, or an unsupported feature
 		f.Reason = ReasonProtocol
 	case "53300":
-		f.Reason, f.ownLimit = ReasonBusy, pg.Routine == "InitializeSessionUserId" // the role's CONNECTION LIMIT
+		f.Reason = ReasonBusy
+		f.ownLimit = pg.Routine == "InitializeSessionUserId" // the role's CONNECTION LIMIT
 	case "57014", "55P03":
 		f.Reason = ReasonTimeout
 	case "25006":

@@ -32,6 +32,7 @@ func loginRedis(conn net.Conn, t Target, l *Login) (session, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &redis{r: newRESP(conn)}
 	args := []string{"AUTH", l.Username, unsafeString(l.Password)}
 	if l.Username == "" {
@@ -59,6 +60,7 @@ func (s *redis) Read() (reading, error) {
 	if err != nil {
 		return reading{}, err
 	}
+
 	r := reading{}
 	if err := r.fromROLE(role); err != nil {
 		return reading{}, err
@@ -68,15 +70,18 @@ func (s *redis) Read() (reading, error) {
 		r.readOnly = &readOnly
 		return r, nil
 	}
+
 	info, err := s.r.do("INFO", "replication")
 	var f *Failure
 	switch {
 	case errors.As(err, &f) && f.Answered:
-		r.partial, r.note = f, "replication cannot be read: grant +info"
+		r.partial = f
+		r.note = "replication cannot be read: grant +info"
 		return r, nil
 	case err != nil:
 		return reading{}, err
 	}
+
 	r.fromINFO(info.text)
 	return r, nil
 }
@@ -87,6 +92,7 @@ func (r *reading) fromROLE(v value) error {
 	if len(v.list) == 0 {
 		return errProtocol
 	}
+
 	switch string(v.list[0].text) {
 	case "master":
 		r.role = state.RolePrimary
@@ -101,9 +107,11 @@ func (r *reading) fromROLE(v value) error {
 	default:
 		return errProtocol
 	}
+
 	if len(v.list) < 3 {
 		return nil
 	}
+
 	own := bytesOf(v.list[1].text)
 	for _, replica := range v.list[2].list {
 		if len(replica.list) < 3 || own == nil {
@@ -128,11 +136,13 @@ func (r *reading) fromINFO(text []byte) {
 			all[k] = v
 		}
 	}
+
 	r.copy = redisCopy(all)
 	if ro, ok := all["slave_read_only"]; ok {
 		readOnly := ro == "1"
 		r.readOnly = &readOnly
 	}
+
 	read, err1 := strconv.ParseInt(all["slave_read_repl_offset"], 10, 64)
 	done, err2 := strconv.ParseInt(all["slave_repl_offset"], 10, 64)
 	if err1 == nil && err2 == nil && all["master_link_status"] == "up" {
@@ -159,15 +169,20 @@ func redisFailure(line []byte) error {
 	f := &Failure{Reason: ReasonError, Detail: "error", Answered: true}
 	switch word {
 	case "WRONGPASS", "NOAUTH":
-		f.Reason, f.Detail = ReasonAuth, word
+		f.Reason = ReasonAuth
+		f.Detail = word
 	case "NOPERM":
-		f.Reason, f.Detail = ReasonDenied, word
+		f.Reason = ReasonDenied
+		f.Detail = word
 	case "LOADING", "MASTERDOWN":
-		f.Reason, f.Detail = ReasonStarting, word
+		f.Reason = ReasonStarting
+		f.Detail = word
 	case "BUSY":
-		f.Reason, f.Detail = ReasonTimeout, word
+		f.Reason = ReasonTimeout
+		f.Detail = word
 	case "READONLY":
-		f.Reason, f.Detail = ReasonReadOnly, word
+		f.Reason = ReasonReadOnly
+		f.Detail = word
 	case "ERR":
 		if strings.HasPrefix(string(line), "ERR max number of clients") {
 			f.Reason = ReasonBusy

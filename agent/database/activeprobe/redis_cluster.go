@@ -51,6 +51,7 @@ func (s *redisVoter) addVote(r *reading) error {
 		r.votes = new(false)
 		return nil
 	}
+
 	nodes, err := s.askIfAllowed("CLUSTER", "NODES")
 	switch {
 	case err != nil:
@@ -62,6 +63,7 @@ func (s *redisVoter) addVote(r *reading) error {
 		r.votes = new(false)
 		return nil
 	}
+
 	// A primary stores keys only in its slots.
 	keys, err := s.askIfAllowed("INFO", "keyspace")
 	if bytes.Contains(keys, []byte("keys=")) {
@@ -77,6 +79,7 @@ func (s *redisVoter) askIfAllowed(args ...string) ([]byte, error) {
 	if time.Since(s.denied[args[0]]) < redisDeniedPause {
 		return nil, nil
 	}
+
 	v, err := s.r.do(args...)
 	f, ok := errors.AsType[*Failure](err)
 	if !ok || !f.Answered {
@@ -90,13 +93,17 @@ func (s *redisVoter) askIfAllowed(args ...string) ([]byte, error) {
 
 // fromNODES parses CLUSTER NODES. A slot in brackets is being migrated, and does not say who owns it.
 func (r *reading) fromNODES(text []byte) {
-	const flagsAt, slotsAt = 2, 8
+	const (
+		flagsAt = 2
+		slotsAt = 8
+	)
 	owned := func(slot string) bool { return !strings.HasPrefix(slot, "[") }
 	for line := range bytes.Lines(text) {
 		fields := strings.Fields(string(line))
 		if len(fields) < slotsAt {
 			continue
 		}
+
 		flags := strings.Split(fields[flagsAt], ",")
 		votes := slices.Contains(flags, "master") && slices.ContainsFunc(fields[slotsAt:], owned)
 		if votes {
@@ -105,6 +112,7 @@ func (r *reading) fromNODES(text []byte) {
 		if !slices.Contains(flags, "myself") {
 			continue
 		}
+
 		r.votes = &votes
 		switch {
 		case r.role == state.RolePrimary && !votes:

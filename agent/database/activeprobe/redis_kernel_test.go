@@ -26,9 +26,10 @@ func redisServer(t *testing.T, args ...string) (pid int, port string) {
 			require.ErrorIs(t, err, os.ErrNotExist)
 		}
 	})
-	cmd, err := dbserver.Command(t.Context(), tree(), "", "redis-server", append([]string{"--bind", "127.0.0.1", "--port", port, "--dir", "/tmp",
-		"--dbfilename", dump, "--save", "", "--appendonly", "no", "--requirepass", "pass word", "--masterauth", "pass word",
-		"--repl-diskless-sync-delay", "0"}, args...)...)
+	cmd, err := dbserver.Command(t.Context(), tree(), "", "redis-server",
+		append([]string{"--bind", "127.0.0.1", "--port", port, "--dir", "/tmp",
+			"--dbfilename", dump, "--save", "", "--appendonly", "no", "--requirepass", "pass word", "--masterauth", "pass word",
+			"--repl-diskless-sync-delay", "0"}, args...)...)
 	require.NoError(t, err)
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	require.NoError(t, dbserver.Launch(cmd.Start))
@@ -70,6 +71,7 @@ func TestRedisLoginWithARestrictedDefaultUser(t *testing.T) {
 	n, err := strconv.Atoi(port)
 	require.NoError(t, err)
 	spec := state.ProbeSpec{Secret: "s", Read: time.Second, Write: state.WriteOff, TLS: state.TLSDisable}
-	p := begin(t, &own{user: "mooring", password: "word"}, Target{ID: "a", Engine: state.Redis, PID: pid, Ports: []uint16{uint16(n)}, Spec: spec})
+	p := begin(t, &own{user: "mooring", password: "word"},
+		Target{ID: "a", Engine: state.Redis, PID: pid, Ports: []uint16{uint16(n)}, Spec: spec})
 	becomes(t, p, "a", is(state.RolePrimary))
 }

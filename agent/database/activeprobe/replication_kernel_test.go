@@ -40,13 +40,15 @@ type own struct {
 func (o *own) set(user, password string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.user, o.password = user, password
+	o.user = user
+	o.password = password
 }
 
 func (o *own) Login(_ context.Context, t Target) (*Login, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return LoginOf(map[string][]byte{KeyUsername: []byte(o.user), KeyPassword: []byte(o.password), KeyCA: append([]byte{}, o.ca...)}, t.Spec.TLS)
+	return LoginOf(map[string][]byte{KeyUsername: []byte(o.user), KeyPassword: []byte(o.password), KeyCA: append([]byte{}, o.ca...)},
+		t.Spec.TLS)
 }
 
 // target is a server that a test has started.
@@ -69,7 +71,8 @@ func begin(t *testing.T, secrets Secrets, targets ...Target) *Prober {
 func becomes(t *testing.T, p *Prober, id string, want func(a *state.Active) bool) *state.Active {
 	t.Helper()
 	var a *state.Active
-	require.Eventually(t, func() bool { a = p.Results()[id]; return a != nil && want(a) }, 2*time.Minute, 100*time.Millisecond, "%s", &told{p, id})
+	require.Eventually(t, func() bool { a = p.Results()[id]; return a != nil && want(a) }, 2*time.Minute, 100*time.Millisecond, "%s",
+		&told{p, id})
 	return a
 }
 
@@ -94,7 +97,13 @@ func query(t *testing.T, s *dbserver.Server, sql string) string {
 
 // replicated is a spec that reads each second and writes.
 func replicated() state.ProbeSpec {
-	return state.ProbeSpec{Secret: "s", Read: time.Second, Write: state.WriteReplicated, WritePeriod: 10 * time.Second, TLS: state.TLSDisable}
+	return state.ProbeSpec{
+		Secret:      "s",
+		Read:        time.Second,
+		Write:       state.WriteReplicated,
+		WritePeriod: 10 * time.Second,
+		TLS:         state.TLSDisable,
+	}
 }
 
 const postgresSetup = `CREATE ROLE mooring LOGIN PASSWORD 'pass word'; GRANT pg_read_all_stats TO mooring; CREATE SCHEMA mooring;
@@ -104,7 +113,8 @@ GRANT USAGE ON SCHEMA mooring TO mooring; GRANT SELECT, INSERT, UPDATE ON moorin
 // postgresPair starts a primary and a replica that streams from it.
 func postgresPair(t *testing.T) (primary, replica *dbserver.Server) {
 	port := int(dbserver.Port(t))
-	primary, err := dbserver.StartPostgres(t.Context(), dbserver.Options{Root: tree(), Dir: dir(t, "pg-primary"), Address: "127.0.0.1", Port: port, Args: mapped()})
+	primary, err := dbserver.StartPostgres(t.Context(),
+		dbserver.Options{Root: tree(), Dir: dir(t, "pg-primary"), Address: "127.0.0.1", Port: port, Args: mapped()})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, primary.Stop()) })
 	query(t, primary, postgresSetup)
@@ -145,7 +155,8 @@ func TestPostgresPrimaryAndReplica(t *testing.T) {
 	require.Empty(t, r.Note)
 	require.Equal(t, "1", query(t, primary, "SELECT count(*) FROM mooring.heartbeat WHERE id = 'p'"))
 	require.Equal(t, "1", query(t, primary, "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'mooring'"))
-	require.Equal(t, "t", query(t, primary, "SELECT client_addr IS NULL FROM pg_stat_activity WHERE application_name = 'mooring'"), "over the unix socket")
+	require.Equal(t, "t", query(t, primary, "SELECT client_addr IS NULL FROM pg_stat_activity WHERE application_name = 'mooring'"),
+		"over the unix socket")
 
 	t.Run("who connects as the right user needs no password", func(t *testing.T) {
 		query(t, primary, "CREATE ROLE games LOGIN")
@@ -248,6 +259,7 @@ func TestReplicationOfPostgresDerivatives(t *testing.T) {
 		require.False(t, *r.readOnly)
 		require.Nil(t, r.lag)
 	}
+
 	become(func(r reading) bool { return *r.lag == 0 && r.lagBytes != nil && *r.lagBytes == 0 })
 	query(t, replica, "SELECT pg_wal_replay_pause()")
 	query(t, primary, "CREATE TABLE t AS SELECT generate_series(1, 100000) i")
@@ -264,7 +276,8 @@ const logStreamsOfAReplica = "CREATE DATABASE oceanbase; CREATE TABLE oceanbase.
 	"CREATE USER 'mooring@shop'@127.0.0.1 IDENTIFIED BY 'pass word'; GRANT SELECT ON oceanbase.* TO 'mooring@shop'@127.0.0.1; GRANT SELECT, INSERT, UPDATE ON mooring.heartbeat TO 'mooring@shop'@127.0.0.1"
 
 func TestMariaDB(t *testing.T) {
-	s, err := dbserver.StartMariaDB(t.Context(), dbserver.Options{Root: tree(), Dir: dir(t, "maria"), Address: "127.0.0.1", Port: int(dbserver.Port(t))})
+	s, err := dbserver.StartMariaDB(t.Context(),
+		dbserver.Options{Root: tree(), Dir: dir(t, "maria"), Address: "127.0.0.1", Port: int(dbserver.Port(t))})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Stop()) })
 	query(t, s, "FLUSH PRIVILEGES; CREATE USER root@127.0.0.1; GRANT ALL ON *.* TO root@127.0.0.1; CREATE DATABASE mooring; CREATE TABLE mooring.heartbeat (id varchar(255) PRIMARY KEY, ts timestamp(6) NOT NULL, seq bigint unsigned NOT NULL) ENGINE=InnoDB; "+
@@ -311,7 +324,8 @@ func peerSpec(user string) state.ProbeSpec {
 }
 
 func TestAReplicaOfMariaDBThatHasLostItsPrimarySaysSo(t *testing.T) {
-	s, err := dbserver.StartMariaDB(t.Context(), dbserver.Options{Root: tree(), Dir: dir(t, "maria-replica"), Address: "127.0.0.1", Port: int(dbserver.Port(t))})
+	s, err := dbserver.StartMariaDB(t.Context(),
+		dbserver.Options{Root: tree(), Dir: dir(t, "maria-replica"), Address: "127.0.0.1", Port: int(dbserver.Port(t))})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Stop()) })
 	query(t, s, "FLUSH PRIVILEGES; CREATE USER root@127.0.0.1; GRANT ALL ON *.* TO root@127.0.0.1 WITH GRANT OPTION; "+ // who asks from now on

@@ -40,6 +40,7 @@ func (r *resp) do(args ...string) (value, error) {
 	for _, a := range args {
 		n += len(a) + 24
 	}
+
 	// The buffer must not grow, because that would leave a copy of the password in memory.
 	b := make([]byte, 0, n)
 	b = append(strconv.AppendInt(append(b, '*'), int64(len(args)), 10), "\r\n"...)
@@ -47,6 +48,7 @@ func (r *resp) do(args ...string) (value, error) {
 		b = append(strconv.AppendInt(append(b, '$'), int64(len(a)), 10), "\r\n"...)
 		b = append(append(b, a...), "\r\n"...)
 	}
+
 	_, err := r.w.Write(b)
 	clear(b)
 	if err != nil {
@@ -66,7 +68,9 @@ func (r *resp) read(depth int) (value, error) {
 	if len(line) < 3 || line[len(line)-2] != '\r' {
 		return value{}, errProtocol
 	}
-	kind, rest := line[0], line[1:len(line)-2]
+
+	kind := line[0]
+	rest := line[1 : len(line)-2]
 	switch kind {
 	case '+', ':':
 		return value{text: append([]byte{}, rest...)}, nil
@@ -88,6 +92,7 @@ func (r *resp) bulk(length []byte) (value, error) {
 	if n == -1 {
 		return value{}, nil
 	}
+
 	b := make([]byte, n+2)
 	if _, err := io.ReadFull(r.r, b); err != nil {
 		return value{}, transportFailure(err)
@@ -103,6 +108,7 @@ func (r *resp) array(length []byte, depth int) (value, error) {
 	if err != nil || n < -1 || n > maxList || depth >= maxDepth {
 		return value{}, errProtocol
 	}
+
 	var v value
 	for range max(n, 0) {
 		e, err := r.read(depth + 1)

@@ -70,17 +70,20 @@ func (p *Prober) Lend(ctx context.Context, pid int) (*Loan, error) {
 	if !ok {
 		return nil, fmt.Errorf("process %d has no active probe whose login can be used: set spec.probe in its policy, or add it to the --probe-logins file", pid)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	login, err := p.login(ctx, t)
 	if err != nil {
 		return nil, fmt.Errorf("read the login of instance %q: %w", t.ID, err)
 	}
+
 	t.TCP = p.refusals.usesTCP(t.ID) || p.socketHangs(t.ID)
 	if w := p.workerOf(t.ID); w != nil {
 		t = w.withEncryption(w.ports.narrow(t))
 		t.own = w.own
 	}
+
 	l := &Loan{Target: t, Login: *login, secret: p.refusals.fingerprint(login)}
 	if err := p.checkVerified(l); err != nil {
 		login.wipe()
@@ -94,12 +97,18 @@ func (p *Prober) Lend(ctx context.Context, pid int) (*Loan, error) {
 func (p *Prober) checkVerified(l *Loan) error {
 	id := l.Target.ID
 	if wait, stopped := p.refusals.retryDelay(id, l.secret); stopped || wait > 0 {
-		return &Failure{Reason: ReasonAuth, Detail: fmt.Sprintf("the login of instance %q was rejected, and only the active probe retries it: correct the secret or the account", id)}
+		return &Failure{
+			Reason: ReasonAuth,
+			Detail: fmt.Sprintf(
+				"the login of instance %q was rejected, and only the active probe retries it: correct the secret or the account", id),
+		}
 	}
+
 	w := p.workerOf(id)
 	if w == nil {
 		return fmt.Errorf("the active probe of instance %q has not started: try again in a few seconds", id)
 	}
+
 	secret := w.preferVerified(l)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -145,6 +154,7 @@ func (l *Loan) Send(w io.Writer) error {
 	if n := len(head) + 1 + len(l.Login.other) + len(l.Login.Password); n > MaxLoan {
 		return fmt.Errorf("the login has %d bytes, but the limit is %d: keep only the database's CA in ca.crt", n, MaxLoan)
 	}
+
 	for _, part := range [][]byte{head, {'\n'}, l.Login.other, l.Login.Password} {
 		if _, err := w.Write(part); err != nil {
 			return fmt.Errorf("send the login: %w", err)
@@ -161,12 +171,14 @@ func Receive(r io.Reader) (*Loan, error) {
 	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		return nil, fmt.Errorf("receive a login of %d bytes: %w", n, err)
 	}
+
 	head, password, _ := bytes.Cut(all[:n], []byte{'\n'})
 	l := &Loan{}
 	header := loanHeader{Loan: l}
 	if err := json.Unmarshal(head, &header); err != nil || header.OtherBytes < 0 || header.OtherBytes > len(password) {
 		return nil, errors.New("receive the login: the format does not match this agent version")
 	}
+
 	l.Login.other = append([]byte(nil), password[:header.OtherBytes]...)
 	l.Login.Password = bytes.Clone(password[header.OtherBytes:])
 	return l, nil
@@ -229,6 +241,7 @@ func (l *Loan) logIn(ctx context.Context, dial Dial) (*Session, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		loggedIn = true
 		return s.(querier), nil
 	})
@@ -242,6 +255,7 @@ func open(ctx context.Context, dial Dial, t Target, begin func(*limitedConn) (qu
 	if err != nil {
 		return nil, asFailure(err)
 	}
+
 	conn := newLimitedConn(c)
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // closing interrupts the login
 	var s querier
@@ -251,6 +265,7 @@ func open(ctx context.Context, dial Dial, t Target, begin func(*limitedConn) (qu
 	if err == nil {
 		err = conn.SetDeadline(time.Time{})
 	}
+
 	if !stop() && err == nil {
 		err = net.ErrClosed
 	}
@@ -306,6 +321,7 @@ func (s *postgres) execute(words ...string) ([][]string, error) {
 	for _, a := range words[1:] {
 		args = append(args, []byte(a))
 	}
+
 	r := s.send(words[0], args)
 	if _, tooLarge := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](r.Err); tooLarge {
 		return nil, ErrReplyTooLarge
@@ -313,6 +329,7 @@ func (s *postgres) execute(words ...string) ([][]string, error) {
 	if r.Err != nil {
 		return nil, postgresFailure(r.Err, !s.pg.IsClosed())
 	}
+
 	var out [][]string
 	for _, row := range r.Rows {
 		var texts []string
@@ -339,6 +356,7 @@ func (s *redis) execute(words ...string) ([][]string, error) {
 	if v.list == nil {
 		return [][]string{{string(v.text)}}, nil
 	}
+
 	row := make([]string, len(v.list))
 	for i := range v.list {
 		row[i] = string(v.list[i].text)

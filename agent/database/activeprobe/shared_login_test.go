@@ -32,9 +32,13 @@ func TestOnlyAcceptedLoginsAreShared(t *testing.T) {
 		require.Equal(t, "a", loan.Target.ID)
 		require.Equal(t, 1, f.logins, "to lend is not to log in")
 
-		f.set(func() { f.secret[KeyPassword], f.password = []byte("next"), "next" })
+		f.set(func() {
+			f.secret[KeyPassword] = []byte("next")
+			f.password = "next"
+		})
 		_, err = p.Lend(t.Context(), 1)
-		require.ErrorContains(t, err, "has not logged in yet with the current secret: try again in 10s", "nobody knows whether this one is right")
+		require.ErrorContains(t, err, "has not logged in yet with the current secret: try again in 10s",
+			"nobody knows whether this one is right")
 		after(10 * time.Second)
 		loan, err = p.Lend(t.Context(), 1)
 		require.NoError(t, err, "the probe has found out")
@@ -69,6 +73,7 @@ func TestSharedLoginFailuresCountTowardTheLimit(t *testing.T) {
 			if !locked { // which nobody is to make sure of
 				p.Refused(two, false)
 			}
+
 			for range 3 {
 				_, err = p.Lend(t.Context(), 1)
 				require.ErrorContains(t, err, "was rejected")
@@ -115,7 +120,11 @@ func TestALoginEndsWithItsContext(t *testing.T) {
 }
 
 func TestSharedLoginRoundTrip(t *testing.T) {
-	loan := &Loan{ProcRoot: "/proc", Target: Target{ID: "a", PID: 7, Spec: spec()}, Login: Login{Username: "mooring", Password: []byte("pass\nword\x00"), CA: []byte("pem")}}
+	loan := &Loan{
+		ProcRoot: "/proc",
+		Target:   Target{ID: "a", PID: 7, Spec: spec()},
+		Login:    Login{Username: "mooring", Password: []byte("pass\nword\x00"), CA: []byte("pem")},
+	}
 	var pipe bytes.Buffer
 	require.NoError(t, loan.Send(&pipe))
 	head, _, _ := strings.Cut(pipe.String(), "\n")

@@ -54,24 +54,29 @@ func temporaryFailure(ctx context.Context, err error) *Failure {
 // dialUnix connects to the server's first usable unix socket, with the host UID user. The server chooses
 // the socket's path, which may be on an unresponsive volume.
 func dialUnix(ctx context.Context, files *safefile.Files, procRoot string, t Target, user int) (net.Conn, error) {
-	began, limit := time.Now(), socketTimeout
+	began := time.Now()
+	limit := socketTimeout
 	if t.awaitSocket {
 		limit = timeout
 	}
+
 	proc := filepath.Join(procRoot, strconv.Itoa(t.PID))
 	paths, err := ownSockets(procRoot, t)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, p := range paths {
 		var c net.Conn
 		if time.Since(began) > limit {
 			break
 		}
-		c, err = safefile.Await(files, limit, fmt.Sprintf("connect to %s of process %d as user %d", p, t.PID, user), func() (net.Conn, error) {
-			// Later callers share this attempt, so it must outlive ctx.
-			return connectBelow(context.WithoutCancel(ctx), proc, p, user)
-		})
+
+		c, err = safefile.Await(files, limit, fmt.Sprintf("connect to %s of process %d as user %d", p, t.PID, user),
+			func() (net.Conn, error) {
+				// Later callers share this attempt, so it must outlive ctx.
+				return connectBelow(context.WithoutCancel(ctx), proc, p, user)
+			})
 		if err != nil {
 			continue
 		}
@@ -80,6 +85,7 @@ func dialUnix(ctx context.Context, files *safefile.Files, procRoot string, t Tar
 		}
 		c.Close()
 	}
+
 	if err == nil {
 		err = os.ErrNotExist
 	}
@@ -149,10 +155,13 @@ func socketsOf(procRoot string, pid int) (map[uint64]bool, error) {
 // escape that directory. It connects through a file descriptor,
 // so the path may exceed the 108 bytes of sun_path.
 func connectBelow(ctx context.Context, proc, p string, user int) (net.Conn, error) {
-	base, how := "root", uint64(unix.RESOLVE_IN_ROOT)
+	base := "root"
+	how := uint64(unix.RESOLVE_IN_ROOT)
 	if !path.IsAbs(p) {
-		base, how = "cwd", unix.RESOLVE_BENEATH
+		base = "cwd"
+		how = unix.RESOLVE_BENEATH
 	}
+
 	dir, err := unix.Open(filepath.Join(proc, base), unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", base, err)
@@ -167,9 +176,11 @@ func connectBelow(ctx context.Context, proc, p string, user int) (net.Conn, erro
 	if err := unix.Fstat(fd, &st); err != nil {
 		return nil, fmt.Errorf("stat socket: %w", err)
 	}
+
 	if st.Mode&unix.S_IFMT != unix.S_IFSOCK {
 		return nil, fmt.Errorf("stat socket: %w", syscall.ENOTSOCK)
 	}
+
 	return connectAs(user, func() (net.Conn, error) {
 		var d net.Dialer
 		return d.DialContext(ctx, "unix", fmt.Sprintf("/proc/self/fd/%d", fd))
@@ -183,6 +194,7 @@ func isPeer(c net.Conn, t Target) error {
 	if err != nil {
 		return err
 	}
+
 	var cred *unix.Ucred
 	if ctl := raw.Control(func(fd uintptr) { cred, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) }); ctl != nil {
 		return ctl

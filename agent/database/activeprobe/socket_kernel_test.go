@@ -27,7 +27,8 @@ func probeStalledSocket(t *testing.T, to Target, user string) (p *Prober, resume
 	require.Len(t, paths, 1)
 
 	// Callers with the same description share one attempt.
-	files, resumed := &safefile.Files{}, make(chan struct{})
+	files := &safefile.Files{}
+	resumed := make(chan struct{})
 	attempt := fmt.Sprintf("connect to %s of process %d as user %d", paths[0], to.PID, os.Geteuid())
 	_, err = safefile.Await(files, 0, attempt, func() (net.Conn, error) {
 		<-resumed

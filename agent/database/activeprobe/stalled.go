@@ -16,7 +16,9 @@ func (w *worker) setAsideStalled() {
 		return
 	}
 	w.stalled = &stalledQuery{w.conn, w.call, w.began}
-	w.conn, w.session, w.call = nil, nil, nil
+	w.conn = nil
+	w.session = nil
+	w.call = nil
 }
 
 // awaitsStalled reports whether a stalled query still runs. No other may start, so that sessions do not accumulate.

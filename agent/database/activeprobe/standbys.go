@@ -35,6 +35,7 @@ func (s *postgres) awaitedStandby() (string, error) {
 	if len(rows) == 0 {
 		return "", err
 	}
+
 	setting := fmt.Sprintf("synchronous_standby_names = %.128q", rows[0]["names"])
 	// Replay delays only the commits with remote_apply.
 	for _, stage := range []string{"flushed", "replayed"} {
@@ -49,6 +50,7 @@ func (s *postgres) awaitedStandby() (string, error) {
 			return strings.Join(behind, ", ") + "; " + setting, nil
 		}
 	}
+
 	if rows[0]["sync_state"] == "" {
 		return "no standby of " + setting + " is streaming", nil
 	}
@@ -65,6 +67,7 @@ func (s *mysqlSession) awaitedStandby() (string, error) {
 	for _, r := range rows {
 		hosts = append(hosts, state.Truncate(r["host"], maxName, ""))
 	}
+
 	switch {
 	case err != nil:
 		return "", err

@@ -156,6 +156,7 @@ func (w *watched) observe(now statistics) {
 			x.add(e.scope, e.amounts, before.amounts)
 		}
 	}
+
 	if !w.last.time.IsZero() {
 		w.recent = append(w.recent[max(0, len(w.recent)+1-recentReadings):], x)
 	}
@@ -166,6 +167,7 @@ func (w *watched) evidence() (lines []string, measured bool) {
 	if len(w.recent) == 0 {
 		return []string{"unknown: " + cmp.Or(w.last.unavailable, "they need two readings, which take about 20 seconds")}, false
 	}
+
 	var sum increase
 	for _, x := range w.recent {
 		sum.length += x.length
@@ -173,7 +175,9 @@ func (w *watched) evidence() (lines []string, measured bool) {
 			sum.add(of, x.of[of], nil)
 		}
 	}
-	length, calls := sum.length.Round(time.Second), sum.of[ofStatement]["calls"]
+
+	length := sum.length.Round(time.Second)
+	calls := sum.of[ofStatement]["calls"]
 	if calls > 0 {
 		lines = append(lines, fmt.Sprintf("per call, for %.0f calls in %v: %s", calls, length, sum.of[ofStatement].describe(calls)))
 	} else if w.last.sampled && len(w.last.statements()) == 0 && w.last.unavailable == "" {
@@ -183,8 +187,10 @@ func (w *watched) evidence() (lines []string, measured bool) {
 		lines = append(lines, fmt.Sprintf("unknown for this statement: only %d of the server's similar statements are read", maxEntries))
 	} else {
 		lines = append(lines, "unknown for this statement: "+
-			cmp.Or(w.last.unavailable, fmt.Sprintf("the server counted no finished call with this text in %v (see docs/diagnosis.md)", length)))
+			cmp.Or(w.last.unavailable,
+				fmt.Sprintf("the server counted no finished call with this text in %v (see docs/diagnosis.md)", length)))
 	}
+
 	if a := sum.of[ofTable]; a != nil {
 		lines = append(lines, fmt.Sprintf("all statements on its tables in the probe's database, in %v: %s", length, a.describe(1)))
 	}
@@ -207,6 +213,7 @@ func (p *Prober) Statistics(id string, e state.Engine, text string) (lines []str
 	case text == "":
 		return []string{"unknown: they need the statement's text, which is unread or hidden by spec.statements"}, false
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	x := &w.inspection
@@ -217,6 +224,7 @@ func (p *Prober) Statistics(id string, e state.Engine, text string) (lines []str
 		}
 		x.watched[text] = &watched{}
 	}
+
 	x.watched[text].requested = time.Now()
 	w.inspectSoon()
 	if last := x.watched[text].last.time; w.active.ReadOnly == nil && time.Since(last) > watchTimeout {
@@ -266,7 +274,8 @@ func (w *worker) updateStatistics(s statisticsReader, texts []string) error {
 
 	pause := min(max(statisticsPause, statisticsFactor*time.Since(now.time)), 2*watchTimeout)
 	if err != nil {
-		now.unavailable, pause = "they cannot be read: "+asFailure(err).Error(), max(pause, watchTimeout)
+		now.unavailable = "they cannot be read: " + asFailure(err).Error()
+		pause = max(pause, watchTimeout)
 	}
 	selected := map[string]statistics{}
 	for _, text := range texts {

@@ -9,7 +9,9 @@ import (
 
 // selectFor returns a reading with only the entries that concern a normalized statement.
 func (s statistics) selectFor(text string) statistics {
-	ours, tables, matches := sqltext.Skeleton(text), sqltext.Tables(text), map[string]bool{}
+	ours := sqltext.Skeleton(text)
+	tables := sqltext.Tables(text)
+	matches := map[string]bool{}
 	s.entries = maps.Clone(s.entries)
 	maps.DeleteFunc(s.entries, func(_ string, e counted) bool {
 		if e.scope != ofStatement {

@@ -29,7 +29,8 @@ sum(temp_blks_written) * current_setting('block_size')::int AS temp_bytes
 FROM %s.pg_stat_statements(false) WHERE queryid::text = ANY (string_to_array($1, ',')) GROUP BY queryid`
 
 	// A session shows only its latest statement, so one reading samples the sessions several times.
-	queryIDSamples, queryIDPause = 10, 20 * time.Millisecond
+	queryIDSamples = 10
+	queryIDPause   = 20 * time.Millisecond
 )
 
 func (s *postgres) readStatistics(into *statistics, texts []string) error {
@@ -37,15 +38,18 @@ func (s *postgres) readStatistics(into *statistics, texts []string) error {
 	if len(totals) == 0 {
 		return err
 	}
+
 	into.add(ofServer, "", totals[0])
 	var tables []string
 	for _, text := range texts {
 		tables = append(tables, sqltext.Tables(text)...)
 	}
+
 	rows, err := s.query(postgresTables, []byte(strings.Join(tables, ",")))
 	for _, row := range rows {
 		into.add(ofTable, row["relname"], row)
 	}
+
 	switch schema := totals[0]["schema"]; { // the server has quoted it
 	case err != nil:
 	case totals[0]["query_ids"] == "":
@@ -68,10 +72,12 @@ func (s *postgres) readStatements(into *statistics, schema string, texts []strin
 	if len(names) == 0 {
 		return err
 	}
+
 	var ids []string
 	for key := range names {
 		ids = append(ids, strings.TrimPrefix(key, entryKey(ofStatement, "")))
 	}
+
 	rows, err := s.query(fmt.Sprintf(postgresStatements, schema), []byte(strings.Join(ids, ",")))
 	for _, row := range rows {
 		into.add(ofStatement, names[entryKey(ofStatement, row["id"])], row)
@@ -85,7 +91,8 @@ func (s *postgres) findQueryIDs(into *statistics, texts []string) (map[string]st
 	for key, name := range into.known {
 		seen.entries[key] = counted{scope: ofStatement, name: name}
 	}
-	query, pattern := fmt.Sprintf(postgresQueryIDs, maxEntryText, maxEntries), []byte(sqltext.SearchPattern(texts))
+	query := fmt.Sprintf(postgresQueryIDs, maxEntryText, maxEntries)
+	pattern := []byte(sqltext.SearchPattern(texts))
 	isMissing := func(text string) bool { return len(seen.selectFor(text).entries) == 0 }
 	for sample := 1; ; sample++ {
 		rows, err := s.query(query, pattern)

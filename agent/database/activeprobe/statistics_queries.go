@@ -8,7 +8,10 @@ import (
 )
 
 // These limits keep an answer below maxReply. maxEntryText is in characters.
-const maxEntries, maxEntryText = 100, 2400
+const (
+	maxEntries   = 100
+	maxEntryText = 2400
+)
 
 // addStatements adds rows that have a statement in the column "text".
 func (s *statistics) addStatements(d sqltext.Dialect, rows []map[string]string) {
@@ -41,10 +44,12 @@ func (s *mysqlSession) readStatistics(into *statistics, texts []string) error {
 		into.unavailable = "start the server with performance_schema=ON"
 		return err
 	}
+
 	rows, allowed, err := s.queryIfAllowed(mysqlStatements, maxEntryText, sqltext.SearchPattern(texts), maxEntries)
 	if !allowed {
 		into.unavailable = "grant SELECT on performance_schema.events_statements_summary_by_digest to the probe's account"
 	}
+
 	into.addStatements(sqltext.MySQL, rows)
 	if allowed && !s.maria && time.Since(into.time) < timeout {
 		rows, _, err = s.queryIfAllowed(mysqlPrepared, maxEntryText, sqltext.SearchPattern(texts), maxEntries)

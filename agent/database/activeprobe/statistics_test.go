@@ -43,7 +43,8 @@ func TestStatisticsAreRecentIncreases(t *testing.T) {
 		return lines[0]
 	}
 	const want = "per call, for 2 calls in 10s: 500 rows examined"
-	old, fresh := readingAt(10, 1e6, 1e6, "q"), readingAt(20, 2, 1000, "q")
+	old := readingAt(10, 1e6, 1e6, "q")
+	fresh := readingAt(20, 2, 1000, "q")
 	require.Contains(t, describe(old), "unknown")
 	require.Equal(t, want, describe(old, readingAt(20, 1e6+2, 1e6+1000, "q")))
 	require.Equal(t, want, describe(readingAt(10, 0, 0), fresh), "the first calls")

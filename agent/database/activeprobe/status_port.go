@@ -31,6 +31,7 @@ func OpenStatus(ctx context.Context, procRoot string, t Target) (*Session, error
 	if err != nil {
 		return nil, err
 	}
+
 	t.Ports = []uint16{port}
 	dial := func(ctx context.Context, t Target) (net.Conn, error) { return dialTCP(ctx, procRoot, t) }
 	return open(ctx, dial, t, func(conn *limitedConn) (querier, error) {
@@ -38,7 +39,10 @@ func OpenStatus(ctx context.Context, procRoot string, t Target) (*Session, error
 		_, err := s.execute(http.MethodGet, "/status", "")
 		if err != nil && transportFailure(err).Reason != ReasonTimeout {
 			// A server that requires TLS closes plaintext connections.
-			return nil, &Failure{Reason: ReasonTLS, Detail: fmt.Sprintf("status port %d does not answer plain HTTP, and the agent has no client certificate for TLS", port)}
+			return nil, &Failure{
+				Reason: ReasonTLS,
+				Detail: fmt.Sprintf("status port %d does not answer plain HTTP, and the agent has no client certificate for TLS", port),
+			}
 		}
 		return s, err
 	})
@@ -50,14 +54,17 @@ func statusPortOf(procRoot string, t Target) (uint16, error) {
 	if err != nil {
 		return 0, transportFailure(err)
 	}
+
 	sizing := cmp.Or(t.Engine, state.TiKV).Sizing()
-	text, args := sizing.StatusPort, strings.Split(string(line), "\x00")
+	text := sizing.StatusPort
+	args := strings.Split(string(line), "\x00")
 	for i, arg := range args {
 		addr, named := strings.CutPrefix(strings.TrimLeft(arg, "-"), sizing.StatusFlag+"=")
 		if named || i > 0 && strings.TrimLeft(args[i-1], "-") == sizing.StatusFlag {
 			text = addr[strings.LastIndexByte(addr, ':')+1:]
 		}
 	}
+
 	port, err := strconv.ParseUint(text, 10, 16)
 	if err != nil || !slices.Contains(t.Ports, uint16(port)) {
 		return 0, fmt.Errorf("the server does not listen on the status port %.10q: start it with --%s", text, sizing.StatusFlag)
@@ -75,10 +82,15 @@ type statusPort struct {
 // execute sends an HTTP request. words has the method, the path and the body. For GET, the third word is instead a
 // prefix that selects the lines of the reply.
 func (s *statusPort) execute(words ...string) ([][]string, error) {
-	method, path, body, wanted := words[0], words[1], words[2], ""
+	method := words[0]
+	path := words[1]
+	body := words[2]
+	wanted := ""
 	if method == http.MethodGet {
-		body, wanted = "", body
+		wanted = body
+		body = ""
 	}
+
 	request, err := http.NewRequest(method, "http://localhost"+path, strings.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -86,6 +98,7 @@ func (s *statusPort) execute(words ...string) ([][]string, error) {
 	if err := request.Write(s.conn); err != nil {
 		return nil, err
 	}
+
 	reply, err := http.ReadResponse(s.in, request)
 	if err != nil {
 		return nil, err
@@ -93,6 +106,7 @@ func (s *statusPort) execute(words ...string) ([][]string, error) {
 	if wanted != "" {
 		s.conn.allow(maxMetrics)
 	}
+
 	var kept strings.Builder
 	lines := bufio.NewScanner(reply.Body)
 	lines.Buffer(nil, maxReply)

@@ -75,14 +75,19 @@ func TestStatusPortIgnoresRedirectsAndBoundsReads(t *testing.T) {
 	defer server.Close()
 	s, err := openStatusAt(t, server.Listener)
 	require.NoError(t, err)
-	for _, c := range [][]string{{"POST", "/echo", "{}", "200", "{}\n"}, {"POST", "/moved", "{}", "307", ""}, {"GET", "/metrics", "wanted", "200", "wanted 2\n"}} {
+	for _, c := range [][]string{
+		{"POST", "/echo", "{}", "200", "{}\n"}, {"POST", "/moved", "{}", "307", ""}, {"GET", "/metrics", "wanted", "200", "wanted 2\n"},
+	} {
 		rows, err := s.Ask(c[:3]...)
 		require.NoError(t, err, c)
 		require.Equal(t, reply.Of(c[3:]), rows)
 	}
 	require.NoError(t, s.Close())
 
-	for _, c := range [][]string{{"/metrics", "", ReasonProtocol}, {"/endless", "other", ReasonProtocol}, {"/endless", "wanted", ReasonProtocol}, {"/silent", "", ReasonTimeout}} {
+	for _, c := range [][]string{
+		{"/metrics", "", ReasonProtocol}, {"/endless", "other", ReasonProtocol}, {"/endless", "wanted", ReasonProtocol},
+		{"/silent", "", ReasonTimeout},
+	} {
 		s, err := openStatusAt(t, server.Listener)
 		require.NoError(t, err)
 		if c[2] == ReasonTimeout {

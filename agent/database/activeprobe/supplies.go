@@ -52,7 +52,8 @@ func (v *inventory) addWithOverflows(kind state.SupplyKind, used string, limit i
 
 // hold keeps one holder of each thing: the first with the largest amount.
 func (v *inventory) hold(h state.Holder) {
-	h.Name, h.Session = state.Truncate(h.Name, maxName, ""), bounded(h.Session)
+	h.Name = state.Truncate(h.Name, maxName, "")
+	h.Session = bounded(h.Session)
 	for i, other := range v.holders {
 		if other.Of != h.Of {
 			continue
@@ -84,7 +85,11 @@ func (v *inventory) halfUsed(kind state.SupplyKind) bool {
 }
 
 func (v *inventory) copyTo(a *state.Active) {
-	a.Supplies, a.Holders, a.Tasks, a.Synchronous, a.Cache = v.supplies, v.holders, v.tasks, v.synchronous, v.cache
+	a.Supplies = v.supplies
+	a.Holders = v.holders
+	a.Tasks = v.tasks
+	a.Synchronous = v.synchronous
+	a.Cache = v.cache
 }
 
 func (w *worker) updateSupplies(s suppliesReader) error {
@@ -93,11 +98,13 @@ func (w *worker) updateSupplies(s suppliesReader) error {
 	err := s.readSupplies(v)
 	pause := countersPeriod
 	if err != nil && asFailure(err).Reason == ReasonDenied {
-		v, pause = &inventory{}, deniedPause
+		v = &inventory{}
+		pause = deniedPause
 	}
 	if before.Replication != nil && before.Replication.Group != "" {
 		v.synchronous = new(true) // the members of a group commit by majority
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.inspection.suppliesDue = time.Now().Add(pause)

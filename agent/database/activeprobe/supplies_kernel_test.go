@@ -115,6 +115,7 @@ func TestLostSlotHoldsNothing(t *testing.T) {
 	for range 3 {
 		query(t, s, "TRUNCATE t; SELECT pg_switch_wal()")
 	}
+
 	query(t, s, "CHECKPOINT")
 	require.Equal(t, "lost", query(t, s, "SELECT wal_status FROM pg_replication_slots WHERE catalog_xmin IS NOT NULL"))
 	require.Empty(t, readInventory(t, state.PostgreSQL, s).holders)
@@ -203,7 +204,8 @@ func TestHoldersOfMariaDBReplication(t *testing.T) {
 		t.Cleanup(func() { require.NoError(t, s.Stop()) })
 		return s
 	}
-	source, replica := start("1"), start("2")
+	source := start("1")
+	replica := start("2")
 	query(t, source, "CREATE DATABASE shop; USE shop;"+lockTable)
 	query(t, replica, "FLUSH PRIVILEGES; CREATE USER root@127.0.0.1; GRANT ALL ON *.* TO root@127.0.0.1;"+
 		"GRANT PROCESS, REPLICA MONITOR ON *.* TO mooring@localhost IDENTIFIED BY 'pass word'")

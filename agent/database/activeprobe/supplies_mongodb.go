@@ -10,7 +10,12 @@ func (s *mongodb) readSupplies(v *inventory) error {
 		"wiredTiger/cache/maximum bytes configured", "wiredTiger/cache/bytes currently in the cache",
 		"wiredTiger/cache/tracked dirty bytes in the cache")
 	for _, r := range rows {
-		open, available, rejected, cache, cached, dirty := r[0], r[1], r[2], amountOf(r[3]), r[4], r[5]
+		open := r[0]
+		available := r[1]
+		rejected := r[2]
+		cache := amountOf(r[3])
+		cached := r[4]
+		dirty := r[5]
 		v.addWithOverflows(state.SupplyConnections, open, amountOf(open)+amountOf(available), rejected)
 		v.add(state.SupplyPageCache, cached, cache)
 		v.add(state.SupplyDirtyCache, dirty, cache*dirtyPercent/100)

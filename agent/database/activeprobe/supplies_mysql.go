@@ -122,6 +122,7 @@ func (s *mysqlSession) readReplayHolder(v *inventory) error {
 		v.hold(state.Holder{Of: state.HeldReplay, Kind: state.HolderDelay})
 		return nil
 	}
+
 	g := locktree.NewGraph(time.Now())
 	err = s.readWaits(g)
 	v.holdAppliers(g)
@@ -129,6 +130,7 @@ func (s *mysqlSession) readReplayHolder(v *inventory) error {
 	if err != nil || b == nil || b.Guess {
 		return err
 	}
+
 	applies := func(l state.ChainLink) bool { return l.User == mysqlApplier }
 	for _, tree := range locktree.Trees(b.Chain) {
 		if slices.IndexFunc(tree, applies) > 0 {
@@ -145,10 +147,12 @@ func (v *inventory) holdAppliers(g *locktree.Graph) {
 	for _, n := range g.Nodes {
 		// Its age is the replica's lag, and not the time in its state.
 		if n.User == mysqlApplier {
-			n.Application, n.Age = state.ApplierApplication, n.TransactionAge
+			n.Application = state.ApplierApplication
+			n.Age = n.TransactionAge
 			all = append(all, state.Holder{Of: state.HeldApplier, Kind: state.HolderSession, Session: n.Session})
 		}
 	}
+
 	slices.SortFunc(all, func(a, b state.Holder) int {
 		return cmp.Or(cmp.Compare(b.Session.Age, a.Session.Age), cmp.Compare(a.Session.ID, b.Session.ID))
 	})
@@ -161,15 +165,18 @@ func (s tidb) readSupplies(v *inventory) error {
 	if len(rows) == 0 {
 		return err
 	}
+
 	rows, err = s.sql.query(tidbConnections)
 	if len(rows) == 0 {
 		return err
 	}
+
 	v.add(state.SupplyConnections, rows[0]["used"], amountOf(rows[0]["connections"]))
 	rows, err = s.queryIfPresent(tidbOldest, maxStatement)
 	if err != nil {
 		return err
 	}
+
 	v.holdSnapshot(rows, 0)
 	if err := s.readMemory(v); err != nil {
 		return err
@@ -191,10 +198,12 @@ func (s tidb) readMemory(v *inventory) error {
 	if len(rows) == 0 {
 		return err
 	}
+
 	v.addWithOverflows(state.SupplyMemory, rows[0]["used"], amountOf(rows[0]["bytes"]), rows[0]["kills"])
 	if !v.halfUsed(state.SupplyMemory) {
 		return nil
 	}
+
 	const largePart = 4 // the heap also has garbage
 	rows, err = s.queryIfPresent(tidbLargest, maxStatement, amountOf(rows[0]["used"])/largePart)
 	for _, r := range rows {

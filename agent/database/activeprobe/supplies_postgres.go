@@ -127,7 +127,8 @@ type walRetention struct {
 // slotStalled allows for the copies of slots on a standby, which are always inactive.
 func (w *walRetention) slotStalled(r map[string]string, now time.Time) bool {
 	if w.slotPosition != r["restart_lsn"] {
-		w.slotPosition, w.slotMoved = r["restart_lsn"], now
+		w.slotPosition = r["restart_lsn"]
+		w.slotMoved = now
 	}
 	return r["active"] == "f" && (r["standby"] != "t" || now.Sub(w.slotMoved) >= slotCopyPause)
 }
@@ -139,7 +140,8 @@ func (w *walRetention) unarchivedFrom(file string, segment, position int64) int6
 		return start
 	}
 	if w.failedFile != file {
-		w.failedFile, w.failedAt = file, position
+		w.failedFile = file
+		w.failedAt = position
 	}
 	return w.failedAt
 }
@@ -175,7 +177,11 @@ func (v *inventory) addRetainedWAL(r map[string]string, seen *walRetention, now 
 
 // segmentStart returns the position of a WAL file, or false for the other files that are archived.
 func segmentStart(name string, size int64) (int64, bool) {
-	const timelineDigits, nameDigits, lowBits = 8, 24, 1<<32 - 1
+	const (
+		timelineDigits = 8
+		nameDigits     = 24
+		lowBits        = 1<<32 - 1
+	)
 	if len(name) != nameDigits {
 		return 0, false
 	}
@@ -209,7 +215,9 @@ func (s *postgres) readOldest(v *inventory, of state.Held, condition string) err
 		h := state.Holder{Of: of, Kind: state.HolderSession, Session: postgresNode(r).Session}
 		h.Amount = amountOf(r["behind"])
 		if r["backend_type"] == "walsender" {
-			h.Kind, h.Name, h.Session = state.HolderStandby, r["application"], state.Session{}
+			h.Kind = state.HolderStandby
+			h.Name = r["application"]
+			h.Session = state.Session{}
 		}
 		if of == state.HeldReplay || isOldSnapshot(h) {
 			v.hold(h)

@@ -11,17 +11,21 @@ func (s *redis) readSupplies(v *inventory) error {
 	if err != nil {
 		return err
 	}
+
 	fields := redisFields(string(info.text))
 	v.cache = redisCache(fields)
 	v.addWithOverflows(state.SupplyConnections, fields["connected_clients"], amountOf(fields["maxclients"]),
 		fields["rejected_connections"])
 	memory := state.Supply{Kind: state.SupplyMemory, Used: v.cache.UsedBytes, Limit: v.cache.Bytes}
 	if !v.cache.RejectsWrites {
-		memory.Kind, memory.Overflows = state.SupplyKeyCache, countOf(fields["evicted_keys"])
+		memory.Kind = state.SupplyKeyCache
+		memory.Overflows = countOf(fields["evicted_keys"])
 	}
+
 	if fields["role"] == "slave" {
 		memory.Limit = 0 // replica-ignore-maxmemory is the default
 	}
+
 	v.supplies = append(v.supplies, memory)
 	if buffers := amountOf(fields["mem_clients_normal"]); 2*buffers > memory.Used && v.halfUsed(memory.Kind) {
 		v.hold(state.Holder{Of: state.HeldMemory, Kind: state.HolderClients, Amount: buffers})
@@ -49,6 +53,7 @@ func redisCache(fields map[string]string) *state.ServerCache {
 	for _, value := range fields {
 		expiring = expiring || strings.HasPrefix(value, "keys=") && !strings.Contains(value, ",expires=0,")
 	}
+
 	size := func(name string) int64 { return amountOf(fields[name]) }
 	policy := fields["maxmemory_policy"]
 	return &state.ServerCache{

@@ -48,6 +48,7 @@ func (s tidb) readErrors() (map[string]uint64, error) {
 	if !allowed {
 		return nil, err
 	}
+
 	counts := map[string]uint64{}
 	for _, row := range rows {
 		_, badCode := strconv.ParseUint(row["code"], 10, 16)

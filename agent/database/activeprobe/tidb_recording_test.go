@@ -36,6 +36,7 @@ func tidbAnswers(t *testing.T, read func(tidb), sessions ...string) saying {
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(file, append(data, '\n'), 0o644))
 	}
+
 	data, err := os.ReadFile(file)
 	require.NoError(t, err)
 	var recorded []recordedAnswer
@@ -68,6 +69,7 @@ GRANT PROCESS ON *.* TO mooring; FLUSH CLIENT_ERRORS_SUMMARY`
 		})
 		time.Sleep(2 * time.Second)
 	}
+
 	t.Cleanup(func() {
 		for _, pool := range pools {
 			require.NoError(t, pool.Close())

@@ -69,7 +69,8 @@ func TestTiDBRemoteBlocker(t *testing.T) {
 		}
 	}, holdsRow, "BEGIN;"+wantsRow)
 	want := tidbGraph(t, replayTiDB(t, says)).Blocking().Chain[0]
-	local, holder := fmt.Sprintf(tidbSessions, maxStatement, maxSessions), says[tidbRowWaits].rows[1][1]
+	local := fmt.Sprintf(tidbSessions, maxStatement, maxSessions)
+	holder := says[tidbRowWaits].rows[1][1]
 	says[local] = table{rows: slices.DeleteFunc(says[local].rows, func(r []string) bool { return slices.Contains(r, holder) })}
 
 	g := tidbGraph(t, replayTiDB(t, says))
@@ -89,7 +90,10 @@ func TestTiDBRemoteBlocker(t *testing.T) {
 }
 
 func TestTiDBCounts(t *testing.T) {
-	const text, duplicate = "select count(*) from account where balance = ?", "INSERT INTO account VALUES (1, 0);"
+	const (
+		text      = "select count(*) from account where balance = ?"
+		duplicate = "INSERT INTO account VALUES (1, 0);"
+	)
 	read := func(s tidb) statistics {
 		counts, err := s.readErrors()
 		require.NoError(t, err)

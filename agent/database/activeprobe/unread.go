@@ -46,13 +46,17 @@ func (p *Prober) Supplement(id string, wanted Wanted) {
 	if w == nil {
 		return
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	x := &w.inspection.supplement
 	x.wanted = wanted
 	if !wanted.Errors || w.active.Up == nil || !*w.active.Up {
-		x.reported, w.active.Errors, w.active.Commits = nil, nil, nil
+		x.reported = nil
+		w.active.Errors = nil
+		w.active.Commits = nil
 	}
+
 	if wanted.Errors || wanted.Learn != nil {
 		w.inspectSoon()
 	}
@@ -77,16 +81,20 @@ func (w *worker) updateErrors(s errorsReader) error {
 	pause := min(max(errorsPeriod, slowFactor*time.Since(began)), maxWaitsPause)
 	switch {
 	case err != nil && asFailure(err).Reason != ReasonDenied:
-		now, pause = nil, maxWaitsPause
+		now = nil
+		pause = maxWaitsPause
 	case err != nil || now == nil:
-		now, pause = nil, unavailablePause
+		now = nil
+		pause = unavailablePause
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	x := &w.inspection.supplement
 	x.errorsDue = began.Add(pause)
 	totals := maps.Clone(x.count(now))
-	w.active.Errors, w.active.Commits = totals, nil
+	w.active.Errors = totals
+	w.active.Commits = nil
 	if _, counted := now[commitsKey]; counted {
 		w.active.Commits = new(totals[commitsKey])
 		delete(totals, commitsKey)
@@ -101,6 +109,7 @@ func (x *supplement) count(now map[string]uint64) map[string]uint64 {
 	if now == nil {
 		return nil
 	}
+
 	totals := map[string]uint64{state.CodeOther: 0}
 	maps.Copy(totals, x.totals) // snapshots share the previous map
 	for code, n := range now {
@@ -113,6 +122,7 @@ func (x *supplement) count(now map[string]uint64) map[string]uint64 {
 		}
 		totals[code] += added
 	}
+
 	x.totals = totals
 	return totals
 }

@@ -52,7 +52,9 @@ func (s *mysqlSession) readErrors() (map[string]uint64, error) {
 	if len(totals) == 0 || countOf(totals[0]["calls"]) == 0 { // performance_schema is off
 		return nil, err
 	}
-	failed, raised := countOf(totals[0]["failed"]), map[string]uint64{}
+
+	failed := countOf(totals[0]["failed"])
+	raised := map[string]uint64{}
 	if !s.maria && !strings.HasPrefix(s.version, "5.") {
 		rows, _, err := s.queryIfAllowed(mysqlRaised)
 		if err != nil {
@@ -72,10 +74,12 @@ func (e *mysqlErrors) update(failed uint64, raised map[string]uint64) map[string
 	if before.byCode == nil {
 		return e.byCode
 	}
+
 	maps.Copy(e.byCode, before.byCode)
 	left := failed - min(failed, before.failed)
 	most := left + left/4 + 1 // the two views are not read at the same instant
-	added, sum := map[string]uint64{}, uint64(0)
+	added := map[string]uint64{}
+	sum := uint64(0)
 	for code, n := range raised {
 		n -= min(n, before.raised[code])
 		if state.MySQL.ErrorCode(code).Name != "" && n <= most { // a more frequent one is a warning
@@ -83,12 +87,14 @@ func (e *mysqlErrors) update(failed uint64, raised map[string]uint64) map[string
 			sum += n
 		}
 	}
+
 	if sum <= most {
 		for code, n := range added {
 			e.byCode[code] += min(n, left)
 			left -= min(n, left)
 		}
 	}
+
 	e.byCode[state.CodeOther] += left
 	return e.byCode
 }
@@ -104,10 +110,12 @@ func (s *mongodb) readErrors() (map[string]uint64, error) {
 	for _, command := range mongoDataCommands {
 		request = append(request, "metrics/commands/"+command+"/failed")
 	}
+
 	rows, err := s.execute(request...)
 	if len(rows) == 0 {
 		return nil, err
 	}
+
 	var failed uint64
 	for _, n := range rows[0] {
 		failed += countOf(n)
@@ -127,6 +135,7 @@ func (s *redis) readErrors() (map[string]uint64, error) {
 	if err != nil || !strings.Contains(text, "Errorstats") || strings.Contains(text, "ERRORSTATS_DISABLED") {
 		return nil, err
 	}
+
 	codes := map[string]uint64{}
 	for _, m := range redisErrorStat.FindAllStringSubmatch(text, -1) {
 		code := m[1]

@@ -34,7 +34,8 @@ func fills(size, room uint64) bool { return size+utf8.UTFMax >= room }
 func (s *postgres) readTexts(pid uint64) (all []SessionText, _ error) {
 	rows, err := s.query(fmt.Sprintf(postgresLastText, postgresTextLimit), strconv.AppendUint(nil, pid, 10))
 	for _, row := range rows {
-		text, size := row["text"], countOf(row["size"])
+		text := row["text"]
+		size := countOf(row["size"])
 		truncated := uint64(len(text)) < size || fills(size, countOf(row["room"]))
 		all = append(all, SessionText{Text: text, Truncated: truncated})
 	}

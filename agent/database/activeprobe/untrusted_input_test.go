@@ -34,6 +34,7 @@ func says(t *testing.T, text string, again bool) *limitedConn {
 	if again && text != "" {
 		text = strings.Repeat(text, 1+4096/len(text)) // in few pieces
 	}
+
 	go func() {
 		for first := true; first || again; first = false {
 			if _, err := theirs.Write([]byte(text)); err != nil {
@@ -71,6 +72,7 @@ func TestHostileServersAreFailedProbes(t *testing.T) {
 					if again && text == "" {
 						text = "\x01"
 					}
+
 					l := &Login{Username: "mooring", Password: []byte("hunter2")}
 					target := Target{ID: "a", Engine: engineName, Spec: spec()}
 					conn := says(t, text, again)
@@ -88,6 +90,7 @@ func TestHostileServersAreFailedProbes(t *testing.T) {
 						<-c.done
 						require.FailNow(t, "it goes on for ever")
 					}
+
 					require.Error(t, c.out.err)
 					f := asFailure(c.out.err)
 					require.NotContains(t, f.Error(), "hunter2")
@@ -115,6 +118,7 @@ func FuzzRESP(f *testing.F) {
 	for _, text := range hostile() {
 		f.Add([]byte(text))
 	}
+
 	f.Add([]byte("*3\r\n$6\r\nmaster\r\n:42\r\n*1\r\n*3\r\n$1\r\na\r\n$1\r\n1\r\n$2\r\n40\r\n"))
 	f.Add([]byte("$-1\r\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -131,7 +135,8 @@ func FuzzRESP(f *testing.F) {
 }
 
 func TestRolesOfRedis(t *testing.T) {
-	c := says(t, "*3\r\n$6\r\nmaster\r\n:42\r\n*2\r\n*3\r\n$1\r\na\r\n$1\r\n1\r\n$2\r\n40\r\n*3\r\n$1\r\nb\r\n$1\r\n1\r\n$2\r\n12\r\n", false)
+	c := says(t,
+		"*3\r\n$6\r\nmaster\r\n:42\r\n*2\r\n*3\r\n$1\r\na\r\n$1\r\n1\r\n$2\r\n40\r\n*3\r\n$1\r\nb\r\n$1\r\n1\r\n$2\r\n12\r\n", false)
 	r, err := (&redis{newRESP(c)}).Read()
 	require.NoError(t, err)
 	require.Equal(t, state.RolePrimary, r.role)
@@ -159,11 +164,16 @@ func answerOf(t *testing.T, json string) bson.Raw {
 
 func TestRolesOfMongoDB(t *testing.T) {
 	for json, role := range map[string]string{
-		`{"isWritablePrimary": true}`: state.RolePrimary, `{"ismaster": true, "setName": "r"}`: state.RolePrimary, `{"isWritablePrimary": false, "secondary": true}`: state.RoleReplica,
-		`{"isWritablePrimary": false, "secondary": false, "arbiterOnly": true}`: "", `{"isWritablePrimary": true, "msg": "isdbgrid"}`: "", `{"secondary": "yes"}`: "",
+		`{"isWritablePrimary": true}`:                                           state.RolePrimary,
+		`{"ismaster": true, "setName": "r"}`:                                    state.RolePrimary,
+		`{"isWritablePrimary": false, "secondary": true}`:                       state.RoleReplica,
+		`{"isWritablePrimary": false, "secondary": false, "arbiterOnly": true}`: "",
+		`{"isWritablePrimary": true, "msg": "isdbgrid"}`:                        "",
+		`{"secondary": "yes"}`:                                                  "",
 	} {
 		require.Equal(t, role, roleOf(answerOf(t, json)).role, json)
 	}
+
 	const at = `{"$date": "2026-03-01T12:00:%s"}`
 	member := func(state int, more, name, seconds string) string {
 		return fmt.Sprintf(`{"state": %d, %s "%s": `+at+`}`, state, more, name, seconds)
@@ -172,7 +182,10 @@ func TestRolesOfMongoDB(t *testing.T) {
 		members string
 		want    time.Duration
 	}{
-		{member(1, "", "lastAppliedWallTime", "09.5Z") + "," + member(2, `"self": true,`, "lastAppliedWallTime", "07Z"), 2500 * time.Millisecond},
+		{
+			member(1, "", "lastAppliedWallTime", "09.5Z") + "," + member(2, `"self": true,`, "lastAppliedWallTime", "07Z"),
+			2500 * time.Millisecond,
+		},
 		{member(1, "", "optimeDate", "09Z") + "," + member(2, `"self": true,`, "optimeDate", "10Z"), 0},
 		{member(2, "", "optimeDate", "09Z") + "," + member(2, `"self": true,`, "optimeDate", "10Z"), -1},
 		{`7, {"state": 1}`, -1},
@@ -184,16 +197,34 @@ func TestRolesOfMongoDB(t *testing.T) {
 		}
 		require.Equal(t, row.want, *lag, row.members)
 	}
+
 	require.Nil(t, memberLag(answerOf(t, `{"members": "none"}`)))
 	require.True(t, iterationsWithinLimit([]byte("r=abc,s=c2FsdA==,i=15000")))
 	require.False(t, iterationsWithinLimit([]byte("r=abc,s=c2FsdA==,i=9000000000000000000")))
 	require.False(t, iterationsWithinLimit([]byte("r=abc,i=99999999999999999999999,s=c2FsdA==")))
-	require.Equal(t, &Failure{Reason: ReasonDenied, Detail: "error 13", Answered: true}, mongoFailure(answerOf(t, `{"ok": 0, "code": 13, "errmsg": "hunter2"}`)))
+	require.Equal(t, &Failure{Reason: ReasonDenied, Detail: "error 13", Answered: true},
+		mongoFailure(answerOf(t, `{"ok": 0, "code": 13, "errmsg": "hunter2"}`)))
 }
 
 func TestReplicationOfMySQL(t *testing.T) {
-	old := map[string]string{"Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes", "Seconds_Behind_Master": "4", "Master_Log_File": "b.1", "Relay_Master_Log_File": "b.1", "Read_Master_Log_Pos": "100", "Exec_Master_Log_Pos": "60"}
-	now := map[string]string{"Replica_IO_Running": "No", "Replica_SQL_Running": "Yes", "Seconds_Behind_Source": "", "Source_Log_File": "b.2", "Relay_Source_Log_File": "b.1", "Read_Source_Log_Pos": "100", "Exec_Source_Log_Pos": "60"}
+	old := map[string]string{
+		"Slave_IO_Running":      "Yes",
+		"Slave_SQL_Running":     "Yes",
+		"Seconds_Behind_Master": "4",
+		"Master_Log_File":       "b.1",
+		"Relay_Master_Log_File": "b.1",
+		"Read_Master_Log_Pos":   "100",
+		"Exec_Master_Log_Pos":   "60",
+	}
+	now := map[string]string{
+		"Replica_IO_Running":    "No",
+		"Replica_SQL_Running":   "Yes",
+		"Seconds_Behind_Source": "",
+		"Source_Log_File":       "b.2",
+		"Relay_Source_Log_File": "b.1",
+		"Read_Source_Log_Pos":   "100",
+		"Exec_Source_Log_Pos":   "60",
+	}
 	lag, bytes := channelLag([]map[string]string{old, now})
 	require.Equal(t, 4*time.Second, *lag)
 	require.EqualValues(t, 40, *bytes)
@@ -215,14 +246,28 @@ func TestReplicationOfMySQLThatHasStoppedSaysSo(t *testing.T) {
 		says    string
 	}{
 		{runs, true, ""},
-		{map[string]string{"Slave_IO_Running": "Connecting", "Slave_SQL_Running": "Yes", "Last_IO_Errno": "2003"}, false, "the replication I/O thread is not running: error 2003"},
-		{map[string]string{"Replica_IO_Running": "Yes", "Replica_SQL_Running": "No", "Last_SQL_Errno": "1062", "Last_SQL_Error": "hunter2"}, false, "the replication SQL thread is not running: error 1062"},
-		{map[string]string{"Replica_IO_Running": "No", "Replica_SQL_Running": "No", "Last_IO_Errno": "0", "Last_SQL_Errno": "hunter2"}, false, "the replication I/O thread is not running; the replication SQL thread is not running"},
+		{
+			map[string]string{"Slave_IO_Running": "Connecting", "Slave_SQL_Running": "Yes", "Last_IO_Errno": "2003"}, false,
+			"the replication I/O thread is not running: error 2003",
+		},
+		{
+			map[string]string{
+				"Replica_IO_Running":  "Yes",
+				"Replica_SQL_Running": "No",
+				"Last_SQL_Errno":      "1062",
+				"Last_SQL_Error":      "hunter2",
+			}, false, "the replication SQL thread is not running: error 1062",
+		},
+		{
+			map[string]string{"Replica_IO_Running": "No", "Replica_SQL_Running": "No", "Last_IO_Errno": "0", "Last_SQL_Errno": "hunter2"},
+			false, "the replication I/O thread is not running; the replication SQL thread is not running",
+		},
 	} {
 		got, says := replicating([]map[string]string{runs, c.channel})
 		require.Equal(t, c.runs, *got, c.channel)
 		require.Equal(t, c.says, says, c.channel)
 	}
+
 	group := map[string]string{"Channel_Name": "group_replication_recovery", "Replica_IO_Running": "No", "Replica_SQL_Running": "No"}
 	got, says := replicating([]map[string]string{runs, group})
 	require.True(t, *got)
@@ -243,17 +288,25 @@ func TestTheFileOfLogins(t *testing.T) {
 	f := write(`{"/pg": {"username": "u", "password": "p", "read": "2s", "write": "replicated"}, "/my": {"username": "v", "password": "a\"b"}}`, 0o600)
 	specs, err := f.Specs()
 	require.NoError(t, err)
-	require.Equal(t, state.ProbeSpec{Secret: path, Read: 2 * time.Second, Write: state.WriteReplicated, WritePeriod: 10 * time.Second, TLS: state.TLSDisable}, specs["/pg"])
+	require.Equal(t, state.ProbeSpec{
+		Secret:      path,
+		Read:        2 * time.Second,
+		Write:       state.WriteReplicated,
+		WritePeriod: 10 * time.Second,
+		TLS:         state.TLSDisable,
+	}, specs["/pg"])
 	for id, password := range map[string]string{"/pg": "p", "/my": `a"b`} {
 		l, err := f.Login(t.Context(), Target{ID: id})
 		require.NoError(t, err)
 		require.Equal(t, password, string(l.Password))
 	}
+
 	_, err = f.Login(t.Context(), Target{ID: "/other"})
 	require.ErrorContains(t, err, "no entry")
 	specs, err = write(`{"/my": {"socketUser": "mooring"}}`, 0o600).Specs()
 	require.NoError(t, err)
-	require.Equal(t, state.ProbeSpec{SocketUser: "mooring", Read: 5 * time.Second, Write: state.WriteOff, TLS: state.TLSDisable}, specs["/my"])
+	require.Equal(t, state.ProbeSpec{SocketUser: "mooring", Read: 5 * time.Second, Write: state.WriteOff, TLS: state.TLSDisable},
+		specs["/my"])
 	for text, says := range map[string]string{
 		`{"/my": {"socketUser": "m", "password": "hunter2"}}`:   "cannot be combined",
 		`{"/pg": {"password": "hunter2"`:                        "byte",
@@ -266,10 +319,12 @@ func TestTheFileOfLogins(t *testing.T) {
 		require.ErrorContains(t, err, says)
 		require.NotContains(t, err.Error(), "hunter2")
 	}
+
 	for _, mode := range []os.FileMode{0o644, 0o640, 0o604, 0o700} {
 		_, err := write(`{}`, mode).Specs()
 		require.ErrorContains(t, err, "0600", mode)
 	}
+
 	require.NoError(t, os.Rename(path, path+"2"))
 	require.NoError(t, os.Symlink(path+"2", path))
 	_, err = File{path}.Specs()
@@ -290,7 +345,8 @@ func TestDialsOnlyTheServersSocket(t *testing.T) {
 	require.NoError(t, c.Close())
 	synctest.Test(t, func(t *testing.T) {
 		var files safefile.Files
-		back, what := make(chan struct{}), fmt.Sprintf("connect to .s.PGSQL.5432 of process %d as user %d", self.PID, os.Geteuid())
+		back := make(chan struct{})
+		what := fmt.Sprintf("connect to .s.PGSQL.5432 of process %d as user %d", self.PID, os.Geteuid())
 		go func() {
 			_, _ = safefile.Await(&files, time.Hour, what, func() (net.Conn, error) { <-back; return nil, nil })
 		}()
@@ -318,10 +374,15 @@ func TestDialsOnlyTheServersSocket(t *testing.T) {
 func TestDialsOnlyTheServersPort(t *testing.T) {
 	const head = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
 	row := func(local string, inode int) string {
-		return fmt.Sprintf("   0: %s:0CEA 00000000:0000 0A 00000000:00000000 00:00000000 00000000   999        0 %d 1 0 100 0 0 10 0\n", local, inode)
+		return fmt.Sprintf("   0: %s:0CEA 00000000:0000 0A 00000000:00000000 00:00000000 00000000   999        0 %d 1 0 100 0 0 10 0\n",
+			local, inode)
 	}
 	// Addresses as a little-endian machine has them.
-	const loopback, node, any4 = "0100007F", "0500000A", "00000000"
+	const (
+		loopback = "0100007F"
+		node     = "0500000A"
+		any4     = "00000000"
+	)
 	const any6 = "00000000000000000000000000000000"
 	of := func(own []int, tcp, tcp6 string) (string, error) {
 		root := t.TempDir()
@@ -329,9 +390,11 @@ func TestDialsOnlyTheServersPort(t *testing.T) {
 		for _, d := range []string{"fd", "net"} {
 			require.NoError(t, os.MkdirAll(filepath.Join(proc, d), 0o700))
 		}
+
 		for i, inode := range own {
 			require.NoError(t, os.Symlink(fmt.Sprintf("socket:[%d]", inode), filepath.Join(proc, "fd", strconv.Itoa(i))))
 		}
+
 		require.NoError(t, os.WriteFile(filepath.Join(proc, "net/tcp"), []byte(head+tcp), 0o600))
 		require.NoError(t, os.WriteFile(filepath.Join(proc, "net/tcp6"), []byte(head+tcp6), 0o600))
 		a, err := listenAddresses(root, 7, []uint16{3306, 33060})

@@ -21,6 +21,7 @@ func (s *postgres) sender() (string, error) {
 	if s.upstream == "" {
 		return "", nil
 	}
+
 	rows, err := s.query(s.upstream)
 	if f, ok := errors.AsType[*Failure](err); ok && f.Answered {
 		if f.Reason != ReasonTimeout {

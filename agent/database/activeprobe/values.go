@@ -39,6 +39,7 @@ func tlsConfig(ca []byte) (*tls.Config, error) {
 	if !pool.AppendCertsFromPEM(ca) {
 		return nil, &Failure{Reason: ReasonSecret, Detail: "the key ca.crt contains no certificate"}
 	}
+
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		// The chain is verified below, without the name.
@@ -74,7 +75,8 @@ func tlsOrTransport(err error) error {
 	switch {
 	case errors.Is(err, errNoCertificate), errors.Is(err, errUntrusted):
 		return &Failure{Reason: ReasonTLS, Detail: "the server's certificate is not signed by the CA in the secret"}
-	case errors.As(err, &record), errors.As(err, &alert), strings.Contains(err.Error(), "refused TLS"), strings.Contains(err.Error(), "does not support TLS"):
+	case errors.As(err, &record), errors.As(err, &alert), strings.Contains(err.Error(), "refused TLS"),
+		strings.Contains(err.Error(), "does not support TLS"):
 		return &Failure{Reason: ReasonTLS, Detail: "cannot establish a TLS connection"}
 	}
 	return transportFailure(err)

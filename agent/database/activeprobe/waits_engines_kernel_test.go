@@ -54,7 +54,9 @@ func testBlockersInMongoDB(t *testing.T, s *dbserver.Server) {
 		write    = `{"update": %q, "updates": [{"q": {"_id": 1}, "u": {"$inc": {"secret": 1}}, "upsert": true}]%s}`
 		inside   = `, "lsid": {"id": {"$uuid": %q}}, "txnNumber": {"$numberLong": "1"}, "startTransaction": true, "autocommit": false`
 	)
-	holder, writer, changer := connect("locks"), connect("locks"), connect("locks")
+	holder := connect("locks")
+	writer := connect("locks")
+	changer := connect("locks")
 	for collection, id := range map[string]string{"t": holderID, "bystander": otherID} {
 		holder(fmt.Sprintf(write, collection, ""))
 		holder(fmt.Sprintf(write, collection, fmt.Sprintf(inside, id)))

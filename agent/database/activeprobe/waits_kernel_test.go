@@ -136,6 +136,7 @@ func (l lockLab) hotRow(t *testing.T) {
 		_, exec := l.connect(t)
 		waiters.Go(func() { _ = exec("BEGIN;" + update(3) + "ROLLBACK") })
 	}
+
 	var g *locktree.Graph
 	require.Eventually(t, func() bool {
 		time.Sleep(110 * time.Millisecond)

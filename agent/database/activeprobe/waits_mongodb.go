@@ -73,8 +73,10 @@ func (s *mongodb) readWaits(g *locktree.Graph) error {
 	for _, o := range operations.Cursor.Batch {
 		n := o.node()
 		n.Own = o.App == "mooring"
-		g.Nodes[o.key()], blocked = n, blocked || n.Blocked
+		g.Nodes[o.key()] = n
+		blocked = blocked || n.Blocked
 	}
+
 	switch {
 	case err != nil || !blocked:
 	case len(operations.Cursor.Batch) == maxOperations:
@@ -144,13 +146,16 @@ func (o *mongoOperation) node() locktree.Node {
 	}
 	s.Database, _, _ = strings.Cut(o.NS, ".")
 	if o.Active {
-		s.State, s.Text = state.SessionRunning, state.Truncate(o.Op+" "+o.NS, maxName, "…")
+		s.State = state.SessionRunning
+		s.Text = state.Truncate(o.Op+" "+o.NS, maxName, "…")
 	}
+
 	if o.Waiting {
 		s.Wait = lockWait
 	} else if o.Conflicts > 0 {
 		s.Wait = writeConflict
 	}
+
 	n := locktree.Node{Session: bounded(s), Blocked: s.Wait != ""}
 	switch {
 	case o.Ending:
@@ -161,6 +166,7 @@ func (o *mongoOperation) node() locktree.Node {
 	case o.NS == "local.oplog.rs": // it feeds a secondary
 		return n
 	}
+
 	if id := o.transaction(); id != "" {
 		n.EndCommand = fmt.Sprintf("db.adminCommand({killSessions: [{id: UUID(%q)}]})", id)
 	} else if o.Client != "" { // internal operations must not be ended
@@ -176,10 +182,12 @@ func (s *mongodb) addLocks(g *locktree.Graph, operations []mongoOperation) error
 	if err := s.decode(`{"lockInfo": 1}`, &reply); err != nil {
 		return err
 	}
+
 	keys := map[int64]string{}
 	for _, o := range operations {
 		keys[o.OpID] = o.key()
 	}
+
 	delete(keys, 0)
 	convert := func(all []mongoRequest) (out []locktree.Request) {
 		for _, r := range all {

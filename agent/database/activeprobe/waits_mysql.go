@@ -104,6 +104,7 @@ func (s *mysqlSession) readWaits(g *locktree.Graph) error {
 			metadata++
 		}
 	}
+
 	partial := row > maxRowWaiters || len(g.Nodes) == maxSessions
 	if partial && row+metadata > 0 {
 		g.Note(noteTruncated)
@@ -114,6 +115,7 @@ func (s *mysqlSession) readWaits(g *locktree.Graph) error {
 	if metadata > 0 {
 		w.addMetadataWaits()
 	}
+
 	w.describeRoots()
 	if partial {
 		w.countSessions(mysqlCensus, mysqlNode)
@@ -126,9 +128,12 @@ func (w *mysqlWaits) countSessions(query string, nodeOf func(row map[string]stri
 	if w.err != nil {
 		return
 	}
+
 	rows, _ := w.view(noteUncounted, "%s", query)
 	for _, row := range rows {
-		n, sessions, blocked := nodeOf(row), sessionCount(row["sessions"]), 0
+		n := nodeOf(row)
+		sessions := sessionCount(row["sessions"])
+		blocked := 0
 		if n.Blocked {
 			blocked = sessions
 		}
@@ -168,6 +173,7 @@ func mysqlNode(row map[string]string) locktree.Node {
 	} else if row["host"] == "localhost" {
 		s.Client = state.ClientLocal
 	}
+
 	switch {
 	case locktree.ForStandby(s):
 	case row["trx"] == "LOCK WAIT":
@@ -181,6 +187,7 @@ func mysqlNode(row map[string]string) locktree.Node {
 	case row["command"] == "Sleep":
 		s.State = state.SessionIdle
 	}
+
 	n := locktree.Node{Session: bounded(s), Own: strings.HasPrefix(row["info"], ownComment)}
 	n.Blocked = s.Wait == rowLockWait || s.Wait == "User lock" || s.Wait == "Waiting for table flush" ||
 		strings.HasPrefix(s.Wait, "Waiting for ") && strings.HasSuffix(s.Wait, " lock")
@@ -212,9 +219,11 @@ func (w *mysqlWaits) addMetadataWaits() {
 	if ok && len(rows) == 0 {
 		w.Note(noteInstrument)
 	}
+
 	locks := map[string]locktree.Lock{}
 	for _, row := range rows {
-		l, r := locks[row["object"]], locktree.Request{Session: row["id"], Mode: row["mode"]}
+		l := locks[row["object"]]
+		r := locktree.Request{Session: row["id"], Mode: row["mode"]}
 		switch row["status"] {
 		case "GRANTED":
 			l.Granted = append(l.Granted, r)
@@ -223,6 +232,7 @@ func (w *mysqlWaits) addMetadataWaits() {
 		}
 		locks[row["object"]] = l
 	}
+
 	for _, l := range locks {
 		w.AddLock(l)
 	}
@@ -241,6 +251,7 @@ func (w *mysqlWaits) describeRoots() {
 	if len(ids) == 0 {
 		return
 	}
+
 	w.addSessions("ID IN (" + strings.Join(ids, ",") + ")")
 	if !w.session.maria { // it does not keep statements by default
 		w.addLastStatements(ids)

@@ -98,6 +98,7 @@ func postgresNode(row map[string]string) locktree.Node {
 	} else if row["host"] != "" {
 		s.Client = net.JoinHostPort(row["host"], row["client_port"])
 	}
+
 	n := locktree.Node{Session: bounded(s), Blocked: row["blockers"] != "", BlockedBy: strings.Fields(row["blockers"])}
 	n.WaitHidden = row["backend_type"] == ""
 	// Other processes belong to replication, recovery or an extension.

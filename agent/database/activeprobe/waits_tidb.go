@@ -79,11 +79,13 @@ func (s tidb) readWaits(g *locktree.Graph) error {
 		g.Note(noteProcess)
 		return err
 	}
+
 	w := &tidbWaits{mysqlWaits{Graph: g, session: s.sql}, map[string][]string{}, map[string]string{}}
 	rows, _ := w.view(noteProcess, tidbSessions, maxStatement, maxSessions)
 	for _, row := range rows {
 		w.add(row, false)
 	}
+
 	w.readRowWaits()
 	w.readMetadataWaits()
 	w.link()
@@ -94,6 +96,7 @@ func (s tidb) readWaits(g *locktree.Graph) error {
 		w.addCommands(roots)
 		w.addTexts(roots)
 	}
+
 	if len(rows) == maxSessions {
 		w.countSessions(tidbCensus, tidbNode)
 	}
@@ -105,7 +108,8 @@ func tidbNode(row map[string]string) locktree.Node {
 	n := locktree.Node{Session: listed.Session, Own: listed.Own}
 	switch row["trx_state"] {
 	case "LockWaiting":
-		n.Wait, n.Blocked = rowLockWait, true
+		n.Wait = rowLockWait
+		n.Blocked = true
 	case "Committing":
 		n.Wait = "committing"
 	case "RollingBack":
@@ -115,12 +119,14 @@ func tidbNode(row map[string]string) locktree.Node {
 }
 
 func (w *tidbWaits) add(row map[string]string, remote bool) {
-	n, key := tidbNode(row), row["trx"]
+	n := tidbNode(row)
+	key := row["trx"]
 	n.Remote = remote
 	if _, shared := w.Nodes[key]; shared || key == "" { // stale reads can share a timestamp
 		key = "session " + row["id"]
 	}
-	w.Nodes[key], w.digests[key] = n, row["digest"]
+	w.Nodes[key] = n
+	w.digests[key] = row["digest"]
 }
 
 // keys returns the nodes that meet a condition.
@@ -152,10 +158,12 @@ func (w *tidbWaits) readMetadataWaits() {
 	if len(changes) == 0 {
 		return
 	}
+
 	rows, exact := w.view(noteTiDBMetadata, tidbMetadataLocks, maxStatement, maxSessions)
 	if !exact {
 		rows, _ = w.view(noteTiDBMetadata, tidbJobWaits, maxStatement, maxSessions)
 	}
+
 	for _, key := range changes {
 		n := w.Nodes[key]
 		for _, row := range rows {
@@ -163,7 +171,8 @@ func (w *tidbWaits) readMetadataWaits() {
 			age := ageOf(row["trx_age"])
 			holds := age >= n.Age || exact && !n.Blocked && age >= lastingWait
 			if holds && row["blocker"] != key && normalized(sqltext.MySQL, row["info"]) == n.Text {
-				n.Wait, n.Blocked = metadataLockWait, true
+				n.Wait = metadataLockWait
+				n.Blocked = true
 				w.holders[key] = append(w.holders[key], row["blocker"])
 			}
 		}
@@ -183,12 +192,14 @@ func (w *tidbWaits) link() {
 			}
 		}
 	}
+
 	if len(elsewhere) > 0 {
 		rows, _ := w.view(noteProcess, tidbClusterSessions, maxStatement, strings.Join(elsewhere, ","), maxSessions)
 		for _, row := range rows {
 			w.add(row, true)
 		}
 	}
+
 	for _, key := range reached {
 		for _, holder := range w.holders[key] {
 			w.block(key, holder)
@@ -236,17 +247,20 @@ func (w *tidbWaits) addTexts(roots []string) {
 	var keys, digests []string
 	for _, key := range roots {
 		if digest, err := hex.DecodeString(w.digests[key]); err == nil && len(digest) > 0 && w.Nodes[key].Text == "" {
-			keys, digests = append(keys, key), append(digests, w.digests[key])
+			keys = append(keys, key)
+			digests = append(digests, w.digests[key])
 		}
 	}
 	if len(keys) == 0 {
 		return
 	}
+
 	var texts []string
 	rows, _ := w.view(noteProcess, tidbTexts, strings.Join(digests, `","`), maxStatement)
 	if len(rows) == 0 || json.Unmarshal([]byte(rows[0]["texts"]), &texts) != nil || len(texts) != len(keys) {
 		return
 	}
+
 	for i, key := range keys {
 		n := w.Nodes[key]
 		n.Text = normalized(sqltext.MySQL, quotedName.ReplaceAllString(texts[i], "$1"))

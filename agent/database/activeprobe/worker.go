@@ -119,6 +119,7 @@ func (w *worker) run(ctx context.Context) {
 			w.inspect(ctx)
 			continue
 		}
+
 		wait = w.probe(ctx)
 		t.Reset(time.Duration(float64(wait) * (0.9 + 0.2*w.prober.jitter())))
 		w.inspect(ctx)
@@ -128,26 +129,32 @@ func (w *worker) run(ctx context.Context) {
 // probe waits for the request in flight or sends a new one. It returns the delay until the next call.
 func (w *worker) probe(ctx context.Context) time.Duration {
 	w.mu.Lock()
-	next, relogin := w.wanted, w.relogin
+	next := w.wanted
+	relogin := w.relogin
 	w.relogin = false
 	if next.Spec.Write != state.WriteReplicated {
 		w.forgetWrite()
 	}
+
 	w.mu.Unlock()
 	if relogin && w.call == nil {
 		w.disconnect()
 	}
 	if needsReconnect(w.target, next) {
 		w.disconnect()
-		w.fails, w.timeouts = 0, 0
+		w.fails = 0
+		w.timeouts = 0
 	}
+
 	if w.target.PID != next.PID {
 		w.processSeen = time.Now()
 		w.encrypt.Store(false)
 		w.encrypted = false
-		w.hungReads, w.hungWrites = 0, 0
+		w.hungReads = 0
+		w.hungWrites = 0
 		w.slowSockets.Store(0)
 	}
+
 	w.target = next
 	w.setAsideStalled()
 	if w.call != nil {
@@ -156,6 +163,7 @@ func (w *worker) probe(ctx context.Context) time.Duration {
 	if w.session == nil {
 		return w.login(ctx)
 	}
+
 	s := w.session
 	w.begin(state.ProbeRead, func() outcome {
 		r, err := s.Read()
@@ -174,6 +182,7 @@ func (w *worker) login(ctx context.Context) time.Duration {
 	if w.sparesServer() {
 		return w.target.Spec.Read
 	}
+
 	e := w.prober.engines[w.target.Engine]
 	greeted := e.greet != nil
 	if greeted {
@@ -181,6 +190,7 @@ func (w *worker) login(ctx context.Context) time.Duration {
 			return w.backoff()
 		}
 	}
+
 	l, f := w.credentials(ctx)
 	if f != nil {
 		w.cannotLogIn(f, greeted)
@@ -191,6 +201,7 @@ func (w *worker) login(ctx context.Context) time.Duration {
 		w.cannotLogIn(nil, greeted)
 		return authPause
 	}
+
 	t := w.withEncryption(w.target)
 	t.awaitSocket = w.slowSockets.Load() < maxSlowSockets
 	conn, err := w.open(ctx, t)
@@ -206,13 +217,16 @@ func (w *worker) login(ctx context.Context) time.Duration {
 			w.cannotLogIn(f, greeted)
 			return max(w.backoff(), authPause)
 		}
+
 		w.failed(state.ProbeRead, 0, f)
 		w.down()
 		return w.backoff()
 	}
+
 	if unixSocket(conn) {
 		w.slowSockets.Store(0)
 	}
+
 	w.conn = conn
 	loggedIn := &atomic.Bool{}
 	w.loggedIn = loggedIn
@@ -270,6 +284,7 @@ func (w *worker) connect(ctx context.Context, e engine) *Failure {
 		}
 		return f
 	}
+
 	w.portReplied()
 	w.succeeded(state.ProbeConnect, time.Since(began))
 	return nil
@@ -307,11 +322,13 @@ func (w *worker) await(ctx context.Context) time.Duration {
 		w.noteOutcome(context.DeadlineExceeded)
 		return w.timedOut()
 	}
+
 	c := w.call
 	if c.optional {
 		w.finishOptional()
 		return 0
 	}
+
 	w.call = nil
 	if c.kind == state.ProbeWrite {
 		w.wrote(c)
@@ -322,6 +339,7 @@ func (w *worker) await(ctx context.Context) time.Duration {
 	} else {
 		w.prober.exits.note(w.target, contactLoggedIn)
 	}
+
 	if c.out.session != nil {
 		if w.session == nil {
 			w.loginSucceeded()
@@ -332,11 +350,14 @@ func (w *worker) await(ctx context.Context) time.Duration {
 	if c.out.err != nil {
 		return w.readFailed(ctx, c)
 	}
+
 	w.answered(c)
 	if !w.writeDue() {
 		return w.readPeriod(c)
 	}
-	s, t2 := w.session, w.target
+
+	s := w.session
+	t2 := w.target
 	w.begin(state.ProbeWrite, func() outcome { return outcome{session: s, err: s.Write(t2.ID)} })
 	return w.await(ctx)
 }
@@ -352,14 +373,17 @@ func (w *worker) readFailed(ctx context.Context, c *call) time.Duration {
 		w.disconnect()
 		return 0
 	}
+
 	w.failed(c.kind, c.took, f)
 	if w.triesAnotherPort(f) {
 		return w.backoff()
 	}
+
 	login := w.session == nil
 	if !f.Answered || login || f.Reason == ReasonAuth {
 		w.disconnect()
 	}
+
 	switch f.Reason {
 	case ReasonAuth:
 		// An authentication error in an existing session does not show that the secret is invalid. The
@@ -397,6 +421,7 @@ func (w *worker) readFailed(ctx context.Context, c *call) time.Duration {
 		w.serverFailed(f)
 		return w.backoff()
 	}
+
 	if f.ownLimit {
 		w.unknown("the server limits the connections of the probe's account or host, so its state is unknown")
 	} else {
@@ -414,7 +439,8 @@ func (w *worker) serverFailed(f *Failure) {
 		w.unknown("the server has no unit of the probe's tenant")
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.active.Up, w.active.Copy = new(true), state.CopyNoData
+		w.active.Up = new(true)
+		w.active.Copy = state.CopyNoData
 	default:
 		w.unknown("the server answers the probe with an error, so its state is unknown")
 	}
@@ -422,50 +448,70 @@ func (w *worker) serverFailed(f *Failure) {
 
 // answered records the result of a successful read.
 func (w *worker) answered(c *call) {
-	w.fails, w.timeouts, w.hungReads = 0, 0, 0
+	w.fails = 0
+	w.timeouts = 0
+	w.hungReads = 0
 	w.understoodPID = w.target.PID
 	w.succeeded(c.kind, c.took)
 	r := c.out.reading
 	if r.partial != nil {
 		w.failed(c.kind, c.took, r.partial)
 	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	up := true
 	a := &w.active
-	a.Up, a.Stopped, a.Note = &up, "", r.note
+	a.Up = &up
+	a.Stopped = ""
+	a.Note = r.note
 	if w.hungWrites >= maxHung {
 		hung := fmt.Sprintf("%d consecutive heartbeats timed out: the next one is sent after %v", w.hungWrites, hangWait(w.hungWrites))
 		a.Note = strings.TrimPrefix(a.Note+"; "+hung, "; ")
 	}
+
 	if a.Role != r.role {
 		w.forgetDurability()
 	}
-	a.Role, a.ReadOnly, a.Lag, a.LagBytes, a.Replicating = r.role, r.readOnly, r.lag, r.lagBytes, r.replicating
-	a.MultiPrimary, a.Replication = r.multiPrimary, sanitized(r.replication)
-	a.Copy, a.Votes, a.Voters = w.copyOf(r), r.votes, r.voters
-	a.HeartbeatAge, a.HeartbeatPeriod = r.heartbeatAge, 0
+
+	a.Role = r.role
+	a.ReadOnly = r.readOnly
+	a.Lag = r.lag
+	a.LagBytes = r.lagBytes
+	a.Replicating = r.replicating
+	a.MultiPrimary = r.multiPrimary
+	a.Replication = sanitized(r.replication)
+	a.Copy = w.copyOf(r)
+	a.Votes = r.votes
+	a.Voters = r.voters
+	a.HeartbeatAge = r.heartbeatAge
+	a.HeartbeatPeriod = 0
 	if r.heartbeatAge != nil {
 		read := max(w.target.Spec.Read, 1) // heartbeats are written only after a read
 		a.HeartbeatPeriod = (w.target.Spec.WritePeriod + read - 1) / read * read
 	}
+
 	if !w.prober.engines[w.target.Engine].acceptsHeartbeat(a) {
 		w.forgetWrite()
 	}
 }
 
 func (w *worker) writeDue() bool {
-	return w.target.Spec.Write == state.WriteReplicated && w.prober.engines[w.target.Engine].acceptsHeartbeat(&w.active) && !time.Now().Before(w.writeAt)
+	return w.target.Spec.Write == state.WriteReplicated && w.prober.engines[w.target.Engine].acceptsHeartbeat(&w.active) &&
+		!time.Now().Before(w.writeAt)
 }
 
 // wrote records the result of a heartbeat.
 func (w *worker) wrote(c *call) {
 	if c.out.err == nil {
-		w.timeouts, w.writeFails, w.hungWrites = 0, 0, 0
+		w.timeouts = 0
+		w.writeFails = 0
+		w.hungWrites = 0
 		w.writeAt = time.Now().Add(w.target.Spec.WritePeriod)
 		w.succeeded(c.kind, c.took)
 		return
 	}
+
 	f := asFailure(c.out.err)
 	w.failed(c.kind, c.took, f)
 	if !f.Answered {
@@ -483,13 +529,17 @@ func (w *worker) disconnect() {
 	if w.session != nil && w.call == nil {
 		w.conn.logout(w.session.Close)
 	}
+
 	// An error means that the connection is already closed.
 	_ = w.conn.Close()
 	if w.call != nil {
 		<-w.call.done
 		w.recordLateRejection(w.call)
 	}
-	w.conn, w.session, w.call = nil, nil, nil
+
+	w.conn = nil
+	w.session = nil
+	w.call = nil
 }
 
 // down marks the server as down.
@@ -513,11 +563,24 @@ func (w *worker) tlsFailed(greeted bool) {
 // clearStatus clears the fields that come from the server's response. The caller must hold mu.
 func (w *worker) clearStatus() {
 	a := &w.active
-	a.Up, a.Role, a.ReadOnly, a.Lag, a.LagBytes, a.Replicating, a.HeartbeatAge, a.HeartbeatPeriod, a.Note = nil, "", nil, nil, nil, nil, nil, 0, ""
-	a.MultiPrimary, a.Counters, a.AwaitedStandby = false, nil, ""
+	a.Up = nil
+	a.Role = ""
+	a.ReadOnly = nil
+	a.Lag = nil
+	a.LagBytes = nil
+	a.Replicating = nil
+	a.HeartbeatAge = nil
+	a.HeartbeatPeriod = 0
+	a.Note = ""
+	a.MultiPrimary = false
+	a.Counters = nil
+	a.AwaitedStandby = ""
 	new(inventory).copyTo(a)
 	w.forgetDurability()
-	a.Replication, a.Copy, a.Votes, a.Voters = nil, "", nil, 0
+	a.Replication = nil
+	a.Copy = ""
+	a.Votes = nil
+	a.Voters = 0
 }
 
 func (w *worker) succeeded(kind string, took time.Duration) { w.recordProbe(kind, took, nil) }
@@ -533,11 +596,15 @@ func (w *worker) recordProbe(kind string, took time.Duration, f *Failure) {
 		i = len(w.active.Probes)
 		w.active.Probes = append(w.active.Probes, state.ActiveProbe{Kind: kind})
 	}
+
 	p := &w.active.Probes[i]
-	p.Ended, p.Took, p.Err = time.Now(), took, ""
+	p.Ended = time.Now()
+	p.Took = took
+	p.Err = ""
 	if f == nil {
 		return
 	}
+
 	p.Err = f.Error()
 	if w.failures[kind] == nil {
 		w.failures[kind] = map[string]uint64{}

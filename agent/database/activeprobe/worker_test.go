@@ -168,8 +168,11 @@ func spec() state.ProbeSpec {
 }
 
 func newFake() *fake {
-	return &fake{password: "right", denies: &Failure{Reason: ReasonAuth, Detail: "SQLSTATE 28P01"}, answers: primary, writeTo: func() error { return nil },
-		secret: map[string][]byte{KeyUsername: []byte("mooring"), KeyPassword: []byte("right")}}
+	return &fake{password: "right",
+		denies:  &Failure{Reason: ReasonAuth, Detail: "SQLSTATE 28P01"},
+		answers: primary,
+		writeTo: func() error { return nil },
+		secret:  map[string][]byte{KeyUsername: []byte("mooring"), KeyPassword: []byte("right")}}
 }
 
 // probing runs a prober of one target over f inside a bubble.
@@ -227,7 +230,9 @@ func TestReadsOverOneConnection(t *testing.T) {
 
 func TestARoleChangeIsSeen(t *testing.T) {
 	f := newFake()
-	yes, lag, bytes := true, 3*time.Second, int64(4096)
+	yes := true
+	lag := 3 * time.Second
+	bytes := int64(4096)
 	probing(t, f, spec(), func(t *testing.T, p *Prober) {
 		after(6 * time.Second)
 		require.Equal(t, state.RolePrimary, p.Results()["a"].Role)
@@ -300,6 +305,7 @@ func TestARestartedAgentGivesNoFurtherAttempts(t *testing.T) {
 			require.NotContains(t, string(f.kept), "wrong")
 		})
 	}
+
 	require.Equal(t, 2, f.count(&f.logins), "the first, and the one that confirms it")
 	f.secret[KeyPassword] = []byte("right")
 	probing(t, f, spec(), func(t *testing.T, p *Prober) {
@@ -313,7 +319,8 @@ func TestSlowLoginRejectionCounts(t *testing.T) {
 	// it is waited for.
 	for _, slow := range []time.Duration{time.Minute, 10 * time.Minute} {
 		f := newFake()
-		f.secret[KeyPassword], f.slow = []byte("wrong"), slow
+		f.secret[KeyPassword] = []byte("wrong")
+		f.slow = slow
 		probing(t, f, spec(), func(t *testing.T, p *Prober) {
 			after(24 * time.Hour)
 			require.Equal(t, 2, f.count(&f.logins))
@@ -339,7 +346,10 @@ func TestALockedAccountIsTriedOnceAnHour(t *testing.T) {
 				require.InDelta(t, 24, f.count(&f.logins), 1)
 				require.Contains(t, p.Results()["a"].Stopped, "locked the account")
 
-				f.set(func() { f.password, f.denies = "right", &Failure{Reason: ReasonAuth, Detail: "error 1045"} })
+				f.set(func() {
+					f.password = "right"
+					f.denies = &Failure{Reason: ReasonAuth, Detail: "error 1045"}
+				})
 				before := f.count(&f.logins)
 				after(24 * time.Hour)
 				require.Equal(t, before+1, f.count(&f.logins), "the secret is let in, or not tried again")
@@ -409,6 +419,7 @@ func TestStoredLoginFailuresAreBoundedAndValidated(t *testing.T) {
 	for i := range maxRemembered - 1 {
 		r.by[strconv.Itoa(i)] = refusal{Secret: "s", Count: 2, At: time.Now()}
 	}
+
 	r.refuse("a", "s", true, false)
 	r.refuse("b", "s", false, false)
 	require.Len(t, r.by, maxRemembered)
@@ -418,7 +429,10 @@ func TestStoredLoginFailuresAreBoundedAndValidated(t *testing.T) {
 	require.False(t, stopped)
 	require.Positive(t, wait)
 	// A clock that was set back makes nothing wait for longer than anew.
-	data, err := json.Marshal(storedRefusals{Key: r.key[:], Refused: map[string]refusal{"c": {Secret: "s", Count: 1, At: time.Now().AddDate(1, 0, 0)}}})
+	data, err := json.Marshal(storedRefusals{
+		Key:     r.key[:],
+		Refused: map[string]refusal{"c": {Secret: "s", Count: 1, At: time.Now().AddDate(1, 0, 0)}},
+	})
 	require.NoError(t, err)
 	require.NoError(t, r.restore(data))
 	wait, _ = r.retryDelay("c", "s")
@@ -430,6 +444,7 @@ func TestEnginesThatCanBeProbed(t *testing.T) {
 		require.Equal(t, f.Engine != state.FerretDB && f.Wire != "" && !f.Engine.Gateway(), Able(f.Engine), f.Engine)
 		require.Equal(t, Able(f.Engine), slices.Contains(Engines(), f.Engine), f.Engine)
 	}
+
 	f := newFake()
 	probing(t, f, spec(), func(t *testing.T, p *Prober) {
 		after(6 * time.Second)
@@ -466,7 +481,8 @@ func TestASecretThatIsNotThere(t *testing.T) {
 func TestMissingCertificateDoesNotMarkTheServerDown(t *testing.T) {
 	f := newFake()
 	_, err := tlsConfig([]byte("none"))
-	f.denies, f.password = asFailure(err), "that a login fails"
+	f.denies = asFailure(err)
+	f.password = "that a login fails"
 	probing(t, f, spec(), func(t *testing.T, p *Prober) {
 		after(time.Minute)
 		require.Nil(t, p.Results()["a"].Up)
@@ -477,7 +493,8 @@ func TestMissingCertificateDoesNotMarkTheServerDown(t *testing.T) {
 func TestInvalidTLSSettingsDoNotMarkTheServerDown(t *testing.T) {
 	wrong := &Failure{Reason: ReasonTLS, Detail: "the server's certificate is not signed by the CA in the secret"}
 	f := newFake()
-	f.denies, f.password = wrong, "that a login fails"
+	f.denies = wrong
+	f.password = "that a login fails"
 	probing(t, f, spec(), func(t *testing.T, p *Prober) {
 		after(time.Minute)
 		r := p.Results()["a"]
@@ -498,7 +515,10 @@ func TestInvalidTLSSettingsDoNotMarkTheServerDown(t *testing.T) {
 		p.Set([]Target{{ID: "a", Engine: state.PostgreSQL, PID: 2, Spec: spec()}})
 		after(time.Minute)
 		require.Nil(t, p.Results()["a"].Up)
-		f.set(func() { greeting, f.password = nil, "that a login fails" })
+		f.set(func() {
+			greeting = nil
+			f.password = "that a login fails"
+		})
 		after(2 * time.Minute)
 		require.True(t, *p.Results()["a"].Up, "it has answered the greeting")
 	})
@@ -571,7 +591,10 @@ func TestAServerThatIsGone(t *testing.T) {
 		require.False(t, *r.Up)
 		require.Empty(t, r.Role)
 		require.InDelta(t, 12, f.count(&f.dials)-before, 3, "the back-off ends at a minute")
-		f.set(func() { f.answers, f.refused = primary, nil })
+		f.set(func() {
+			f.answers = primary
+			f.refused = nil
+		})
 		after(70 * time.Second)
 		require.True(t, *p.Results()["a"].Up)
 	})
@@ -597,7 +620,10 @@ func TestAServerThatCanAnswerAgainIsAskedSoon(t *testing.T) {
 		require.Equal(t, before+2, f.count(&f.dials), "the pauses grow from the beginning again")
 
 		after(10 * time.Minute)
-		f.set(func() { f.answers, f.refused = primary, nil })
+		f.set(func() {
+			f.answers = primary
+			f.refused = nil
+		})
 		p.Soon("a")
 		after(0)
 		require.True(t, *p.Results()["a"].Up)
@@ -634,9 +660,12 @@ func TestEarlyProbesRespectTheLimits(t *testing.T) {
 }
 
 func TestHeartbeatsAreWrittenToAPrimaryOnly(t *testing.T) {
-	f, s := newFake(), spec()
-	s.Write, s.WritePeriod = state.WriteReplicated, 20*time.Second
-	yes, age := true, 3*time.Second
+	f := newFake()
+	s := spec()
+	s.Write = state.WriteReplicated
+	s.WritePeriod = 20 * time.Second
+	yes := true
+	age := 3 * time.Second
 	probing(t, f, s, func(t *testing.T, p *Prober) {
 		after(61 * time.Second)
 		require.InDelta(t, 3, f.count(&f.writes), 1)
@@ -648,7 +677,8 @@ func TestHeartbeatsAreWrittenToAPrimaryOnly(t *testing.T) {
 		require.Zero(t, p.Results()["a"].HeartbeatPeriod, "a primary has no age of one")
 		after(5 * time.Second)
 		before := f.count(&f.writes)
-		require.Equal(t, []time.Duration{age, 20 * time.Second}, []time.Duration{*p.Results()["a"].HeartbeatAge, p.Results()["a"].HeartbeatPeriod})
+		require.Equal(t, []time.Duration{age, 20 * time.Second},
+			[]time.Duration{*p.Results()["a"].HeartbeatAge, p.Results()["a"].HeartbeatPeriod})
 		after(10 * time.Minute)
 		require.Equal(t, before, f.count(&f.writes))
 		f.set(func() { f.answers = func() (reading, error) { return reading{}, net.ErrClosed } })
@@ -659,8 +689,10 @@ func TestHeartbeatsAreWrittenToAPrimaryOnly(t *testing.T) {
 }
 
 func TestAFailedHeartbeatIsForgottenWithItsReason(t *testing.T) {
-	f, s := newFake(), spec()
-	s.Write, s.WritePeriod = state.WriteReplicated, 20*time.Second
+	f := newFake()
+	s := spec()
+	s.Write = state.WriteReplicated
+	s.WritePeriod = 20 * time.Second
 	f.writeTo = func() error { return &Failure{Reason: ReasonSchema, Detail: "error 1146", Answered: true} }
 	probing(t, f, s, func(t *testing.T, p *Prober) {
 		fails := func() uint64 {
@@ -680,7 +712,8 @@ func TestAFailedHeartbeatIsForgottenWithItsReason(t *testing.T) {
 		require.Greater(t, second, first, "failures stay counted")
 
 		f.set(func() {
-			f.answers, f.refused = func() (reading, error) { return reading{}, net.ErrClosed }, net.ErrClosed
+			f.answers = func() (reading, error) { return reading{}, net.ErrClosed }
+			f.refused = net.ErrClosed
 		})
 		after(time.Minute)
 		require.NotEmpty(t, of(p, state.ProbeWrite), "nobody knows whether a silent server is still the primary")
@@ -691,8 +724,10 @@ func TestAFailedHeartbeatIsForgottenWithItsReason(t *testing.T) {
 }
 
 func TestAHungWriteDoesNotStack(t *testing.T) {
-	f, s := newFake(), spec()
-	s.Write, s.WritePeriod = state.WriteReplicated, 10*time.Second
+	f := newFake()
+	s := spec()
+	s.Write = state.WriteReplicated
+	s.WritePeriod = 10 * time.Second
 	f.writeTo = nil
 	probing(t, f, s, func(t *testing.T, p *Prober) {
 		after(20 * time.Second)

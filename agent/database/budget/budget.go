@@ -37,7 +37,8 @@ const (
 	freeDivisor = 4
 
 	// The count of connections can be 15 seconds old, so a twentieth of the limit stays free, within these bounds.
-	minSpareConnections, maxSpareConnections = 2, 20
+	minSpareConnections = 2
+	maxSpareConnections = 20
 	// firstCountDelay is how long after its login the probe's first count can take to appear in a snapshot.
 	firstCountDelay = 2 * time.Second
 )
@@ -180,10 +181,12 @@ func (b *Budget) Connect(ctx context.Context) (release func(), _ error) {
 	if err := b.checkMemory(); err != nil {
 		return nil, err
 	}
+
 	b.awaitFirstCount(ctx)
 	if err := b.takeConnection(); err != nil {
 		return nil, err
 	}
+
 	b.Spend(loginTime)
 	return sync.OnceFunc(func() {
 		b.mu.Lock()
@@ -230,7 +233,8 @@ func (b *Budget) counted() (state.Supply, bool) {
 
 func tooFewConnections(count state.Supply) error {
 	return &Declined{
-		Reason: fmt.Sprintf("%d of the server's %d connections are in use, and Mooring leaves the rest to clients", count.Used, count.Limit),
+		Reason: fmt.Sprintf("%d of the server's %d connections are in use, and Mooring leaves the rest to clients", count.Used,
+			count.Limit),
 		Remedy: "close idle connections, or raise the limit",
 	}
 }

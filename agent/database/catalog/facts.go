@@ -127,6 +127,7 @@ func inheritSuperuser(all []Account) {
 			queue = append(queue, &all[i])
 		}
 	}
+
 	for ; len(queue) > 0; queue = queue[1:] {
 		for _, m := range members[queue[0].ID()] {
 			if !m.Superuser {
@@ -200,12 +201,14 @@ func ParseNetwork(text string) (netip.Prefix, bool) {
 	if err != nil {
 		return netip.Prefix{}, false
 	}
+
 	bits := ip.BitLen()
 	if mask, err := netip.ParseAddr(suffix); err == nil {
 		bits, _ = net.IPMask(mask.AsSlice()).Size()
 	} else if n, err := strconv.Atoi(suffix); err == nil {
 		bits = n
 	}
+
 	network, err := ip.Prefix(bits)
 	return network, err == nil
 }

@@ -73,7 +73,11 @@ func (m MySQL) readLimits(t *Table) error {
 	}
 
 	// These are from the chapter "InnoDB Limits" of MySQL's manual.
-	const maxKeyBytes, defaultPageBytes, oldPartBytes = 3072, 16384, 767
+	const (
+		maxKeyBytes      = 3072
+		defaultPageBytes = 16384
+		oldPartBytes     = 767
+	)
 	t.MaxKeyBytes = maxKeyBytes * min(storage.PageBytes, defaultPageBytes) / defaultPageBytes
 	if storage.RowFormat == "Compact" || storage.RowFormat == "Redundant" {
 		t.MaxPartBytes = oldPartBytes

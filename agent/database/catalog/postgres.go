@@ -80,7 +80,8 @@ WHERE f.oid = ANY (ARRAY(SELECT objid FROM pg_depend WHERE refclassid = 'pg_clas
 const postgresPartitions = `WITH RECURSIVE below (oid, path) AS (
 	SELECT inhrelid, ARRAY[inhrelid] FROM pg_inherits WHERE inhparent = c.oid AND c.relkind = 'p'
 	UNION ALL SELECT inhrelid, path || inhrelid FROM pg_inherits JOIN below ON inhparent = below.oid)
-SELECT json_agg(json_build_object('Schema', n.nspname, 'Table', c.relname, 'Level', cardinality(path),` + postgresSizeAndIndexes + `) ORDER BY path)
+SELECT json_agg(json_build_object('Schema', n.nspname, 'Table', c.relname, 'Level', cardinality(path),` + postgresSizeAndIndexes +
+	`) ORDER BY path)
 FROM below JOIN pg_class c USING (oid) JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind <> 'f'`
 
 // Find implements Reader.
@@ -146,7 +147,8 @@ var caseFunction = regexp.MustCompile(`^(lower|upper)\(("(?:[^"]|"")+"|[^"'():]+
 func (k *Key) readExpression() {
 	const maxExpression = 200
 	if m := caseFunction.FindStringSubmatch(k.Expression); m != nil {
-		k.Function, k.Column = m[1], m[2]
+		k.Function = m[1]
+		k.Column = m[2]
 		if quoted, ok := strings.CutPrefix(m[2], `"`); ok {
 			k.Column = strings.ReplaceAll(strings.TrimSuffix(quoted, `"`), `""`, `"`)
 		}

@@ -15,10 +15,12 @@ import (
 
 // These bound the cost of one survey, for the server and for the agent.
 const (
-	maxTables, maxAccounts = 20_000, 5_000
-	maxIndexes, maxObjects = 100_000, 5_000
-	maxDatabases           = 200
-	maxSessions            = 1_000
+	maxTables    = 20_000
+	maxAccounts  = 5_000
+	maxIndexes   = 100_000
+	maxObjects   = 5_000
+	maxDatabases = 200
+	maxSessions  = 1_000
 )
 
 // Survey says what to read.
@@ -59,6 +61,7 @@ func Read(ctx context.Context, engine state.Engine, what Survey) (*Facts, error)
 	if err := s.connect(); err != nil {
 		return nil, err
 	}
+
 	queries := surveyors[s.Engine]
 	s.read(Settings, queries.settings)
 	s.read(Sessions, queries.sessions)
@@ -124,6 +127,7 @@ func (s *survey) Ask(words ...string) (reply.Rows, error) {
 	if err := s.pause(); err != nil {
 		return reply.Rows{}, err
 	}
+
 	rows, err := s.conn.Ask(words...)
 	if budget.IsDeclined(err) {
 		s.disconnect()
@@ -163,6 +167,7 @@ func (s *survey) read(part Part, query func(*survey) error) {
 	if _, noted := s.Gaps[part]; err == nil || noted {
 		return
 	}
+
 	gap := Gap{Reason: fmt.Sprintf("the %s cannot be read (%v)", part, err), Remedy: "check the server's log, and inspect again"}
 	f, _ := errors.AsType[*activeprobe.Failure](err)
 	declined, _ := errors.AsType[*budget.Declined](err)
@@ -179,6 +184,7 @@ func (s *survey) read(part Part, query func(*survey) error) {
 		gap.Reason = fmt.Sprintf("the list of %s is too long for one reply, and was cut", part)
 		gap.Remedy = "review it with the server's own tools, and exempt the check"
 	}
+
 	gap.Denied = gap.Denied || f != nil && f.Answered && f.Reason != activeprobe.ReasonTimeout
 	s.Gaps[part] = gap
 }

@@ -177,6 +177,7 @@ func mongoAccounts(s *survey) error {
 	if err := s.command(&response, "admin", `"rolesInfo": 1`); err != nil {
 		return err
 	}
+
 	names := slices.Clone(mongoSuperusers)
 	grantsAll := func(r role) bool { return r.DB == "admin" && slices.Contains(names, r.Role) }
 	for _, r := range response.Roles {
@@ -184,6 +185,7 @@ func mongoAccounts(s *survey) error {
 			names = append(names, r.Role)
 		}
 	}
+
 	err := s.command(&response, "admin", `"usersInfo": {"forAllDBs": true}`)
 	for _, u := range response.Users {
 		err = s.addAccount(Account{Name: u.User, Database: u.DB, CanLogin: true, Superuser: slices.ContainsFunc(u.Roles, grantsAll)})
@@ -214,9 +216,11 @@ func mongoCollections(s *survey, database string) error {
 			`"getMore": {"$numberLong": "%d"}, "collection": "$cmd.listCollections", "batchSize": %d`, id, mongoBatch)
 		all = append(all, response.Cursor.NextBatch...)
 	}
+
 	if err == nil && response.Cursor.ID != 0 {
 		err = tooMany(maxTables, "tables")
 	}
+
 	for _, c := range all {
 		if c.Type == "view" {
 			s.addObject(Object{Feature: Views, Kind: "VIEW", Schema: database, Name: c.Name})
@@ -248,10 +252,12 @@ func mongoCollection(s *survey, name Name) error {
 	if len(sizes) == 0 {
 		return err
 	}
+
 	indexes, err := aggregate[mongoIndex](s, name.Schema, quoted(name.Table), mongoIndexesPipeline)
 	if err != nil {
 		return err
 	}
+
 	t := &Table{Name: name, Rows: int64(sizes[0].Rows), DataBytes: int64(sizes[0].Bytes)}
 	for _, m := range indexes {
 		x := Index{

@@ -62,7 +62,8 @@ type variable struct {
 }
 
 func mysqlSettings(s *survey) error {
-	names, more := append(s.listedNames(), "version"), append(s.moreNames(), "")
+	names := append(s.listedNames(), "version")
+	more := append(s.moreNames(), "")
 	query := fmt.Sprintf(mysqlSettingsQuery, placeholders(len(names)), placeholders(len(more)))
 	rows, err := reply.Query[variable](s, slices.Concat([]string{query}, names, more)...)
 	for _, row := range rows {
@@ -101,6 +102,7 @@ func surveyMySQL(s *survey) {
 	if s.Engine != state.TiDB && (slices.Contains(s.Features, Triggers) || slices.Contains(s.Features, Procedures)) {
 		s.read(Routines, mysqlRoutines)
 	}
+
 	t := &mysqlTables{survey: s, memory: s.Budget.Memory(), pageSize: firstPage, referenced: map[Name][]string{}}
 	s.read(IndexUse, t.chooseScans)
 	s.read(Tables, t.readSchemas)
@@ -110,6 +112,7 @@ func surveyMySQL(s *survey) {
 		s.Gaps[Hints] = gap
 		return
 	}
+
 	s.read(Hints, mysqlHints)
 	s.read(Modified, mysqlModified)
 }
@@ -127,6 +130,7 @@ func mysqlAccounts(s *survey) error {
 	if err := s.sees("mooring", "accounts"); err != nil {
 		return err
 	}
+
 	type accountRow struct {
 		Name       string
 		Host       string
@@ -179,6 +183,7 @@ func mysqlModified(s *survey) error {
 	if s.Engine == state.MySQL && !AtLeast(s.Version, 8) {
 		query = mysqlModifiedQueries[state.MariaDB]
 	}
+
 	type modifiedRow struct {
 		Table string
 		Rows  string
@@ -188,6 +193,7 @@ func mysqlModified(s *survey) error {
 	for _, row := range rows {
 		counts[innoDBTable(row.Table)] += countOf(row.Rows)
 	}
+
 	for _, t := range s.Tables {
 		t.Modified = counts[t.Schema+"/"+t.Table]
 	}
@@ -220,10 +226,12 @@ func (t *mysqlTables) readSchemas(s *survey) error {
 			return err
 		}
 	}
+
 	schemas, err := reply.Query[string](s, fmt.Sprintf(mysqlSchemasQuery, maxTables+1))
 	if len(schemas) > maxTables {
 		return tooMany(maxTables, "schemas")
 	}
+
 	s.Risks.Schemas = schemas
 	for _, schema := range schemas {
 		t.schema = schema
@@ -239,6 +247,7 @@ func (t *mysqlTables) readSchema() error {
 		if offset > maxTables {
 			return tooMany(maxTables, "tables")
 		}
+
 		rows, err := reply.Query[string](t, fmt.Sprintf(mysqlNamesQuery, offset, namesPerPage), t.schema)
 		for names := rows; len(names) > 0; names = names[len(t.names):] {
 			if err := t.choosePage(names); err != nil {
@@ -251,6 +260,7 @@ func (t *mysqlTables) readSchema() error {
 				return err
 			}
 		}
+
 		if len(rows) < namesPerPage {
 			return err
 		}
@@ -298,6 +308,7 @@ func (t *mysqlTables) readPage() error {
 			}
 		}
 	}
+
 	addCounters := func() error { return t.addCounters(rows) }
 	for _, add := range []func() error{t.addIndexes, t.addReferences, addCounters} {
 		if err == nil {
@@ -307,6 +318,7 @@ func (t *mysqlTables) readPage() error {
 	if t.scans != nil {
 		t.read(IndexUse, t.addScans)
 	}
+
 	for _, name := range t.names {
 		if table := t.byName[name]; table != nil && err == nil {
 			err = t.addTable(table)
@@ -338,7 +350,10 @@ func (t *mysqlTables) addIndexes() error {
 	}
 	rows, err := queryPage[keyRow](t, strings.Replace(mysqlPageKeys, "HIDDEN", t.hidden(), 1))
 	for _, row := range rows {
-		table, name, column, method := t.byName[row.Table], row.Index, row.Column, row.Method
+		table := t.byName[row.Table]
+		name := row.Index
+		column := row.Column
+		method := row.Method
 		if table == nil {
 			continue
 		}
@@ -350,6 +365,7 @@ func (t *mysqlTables) addIndexes() error {
 				Ordered: method == "BTREE", Variant: method, Needed: method != "BTREE",
 			})
 		}
+
 		x := table.index(name)
 		x.Parts = append(x.Parts, column+"\x00"+row.Form)
 		x.Keys = append(x.Keys, Key{Column: column})

@@ -23,7 +23,10 @@ func (c openCost) of(columns, partitions int64) int64 {
 
 // MariaDB opens the tables of a page even to count their partitions. Pages therefore start small and double, as long as
 // they would fit with tables like the largest of the last page.
-const firstPage, maxPage = 4, 100
+const (
+	firstPage = 4
+	maxPage   = 100
+)
 
 const (
 	// An open table has several buffers for a row, so a long string counts as several columns.
@@ -66,7 +69,8 @@ func (t *mysqlTables) choosePage(names []string) error {
 	}
 	if len(t.names) == 0 {
 		return cutBy(
-			fmt.Sprintf("opening more than %d tables would exceed Mooring's share of the server's memory, so the rest was cut", len(t.Tables)),
+			fmt.Sprintf("opening more than %d tables would exceed Mooring's share of the server's memory, so the rest was cut",
+				len(t.Tables)),
 			"raise the container's memory limit, or review the rest with the server's own tools and exempt the check",
 		)
 	}

@@ -321,7 +321,8 @@ func (s *survey) inEachDatabase(read func() error) error {
 	}
 	rows, err := reply.Query[databaseRow](s, fmt.Sprintf(postgresDatabasesQuery, maxDatabases+1))
 	if len(rows) > maxDatabases {
-		rows, err = rows[:maxDatabases], tooMany(maxDatabases, "databases")
+		rows = rows[:maxDatabases]
+		err = tooMany(maxDatabases, "databases")
 	}
 	for _, row := range rows {
 		if since := timeOf(row.CountedSince); since.After(s.CountedSince) {

@@ -206,7 +206,10 @@ type spaceRow struct {
 // freeBytes estimates what a rebuild would release. It fails if the width of the rows is needed, but unknown.
 func (row spaceRow) freeBytes() (int64, bool) {
 	// These include the line pointer and some padding.
-	const rowHeader, entryHeader = 36, 16
+	const (
+		rowHeader   = 36
+		entryHeader = 16
+	)
 	const indexFillFactor = 90
 	if row.Rows <= 0 {
 		return row.Bytes, true

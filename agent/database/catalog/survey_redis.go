@@ -89,10 +89,12 @@ func redisSessions(s *survey) error {
 			fmt.Sprintf("listing more than %d clients would delay them", maxRedisClients), "inspect again when there are fewer",
 		)
 	}
+
 	list, err := reply.QueryRow[string](s, "CLIENT", "LIST")
 	if err != nil {
 		return err
 	}
+
 	for line := range strings.Lines(list) {
 		client := map[string]string{}
 		for field := range strings.FieldsSeq(line) {
@@ -103,6 +105,7 @@ func redisSessions(s *survey) error {
 		if strings.Contains(client["flags"], "M") || client["user"] == "" || client["cmd"] == "NULL" {
 			continue
 		}
+
 		if strings.Contains(client["flags"], "S") {
 			client["name"] = "replica"
 		}
@@ -124,6 +127,7 @@ func redisAccounts(s *survey) error {
 	if !AtLeast(s.Version, 7) {
 		return cutBy("before version 7, Redis shows privileges only together with password hashes", "upgrade, or exempt the check")
 	}
+
 	names, err := reply.QueryRow[[]string](s, "ACL", "USERS")
 	for _, name := range names {
 		answer, err := reply.QueryRow[string](s, "ACL", "DRYRUN", name, "ACL", "SETUSER", name)
@@ -146,17 +150,22 @@ func redisPasswords(s *survey) error {
 	if _, err := s.Ask("RESET"); err != nil {
 		return err
 	}
+
 	_, err := s.Ask("DBSIZE")
-	if f, ok := errors.AsType[*activeprobe.Failure](err); ok && (f.Reason == activeprobe.ReasonAuth || f.Reason == activeprobe.ReasonDenied) {
+	if f, ok := errors.AsType[*activeprobe.Failure](err); ok &&
+		(f.Reason == activeprobe.ReasonAuth || f.Reason == activeprobe.ReasonDenied) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
+
 	i := slices.IndexFunc(s.Accounts, func(a Account) bool { return a.Name == "default" })
 	if i < 0 {
-		i, s.Accounts = len(s.Accounts), append(s.Accounts, Account{Name: "default", CanLogin: true})
+		i = len(s.Accounts)
+		s.Accounts = append(s.Accounts, Account{Name: "default", CanLogin: true})
 	}
+
 	s.Accounts[i].NoPassword = true
 	return nil
 }

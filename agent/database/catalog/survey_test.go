@@ -45,7 +45,8 @@ func TestACutListOfSessionsIsAGap(t *testing.T) {
 			for i := range count {
 				server[view] = append(server[view], []string{fmt.Sprint("user", i), "", "", ""})
 			}
-			facts, err := Read(t.Context(), engine, Survey{Budget: budgetOf(0), Brief: true, Dial: func(string) (activeprobe.Conn, error) { return server, nil }})
+			facts, err := Read(t.Context(), engine,
+				Survey{Budget: budgetOf(0), Brief: true, Dial: func(string) (activeprobe.Conn, error) { return server, nil }})
 			require.NoError(t, err)
 			_, gap := facts.Gaps[Sessions]
 			require.Equal(t, cut, gap, "%d sessions of %s", count, engine)
@@ -54,10 +55,14 @@ func TestACutListOfSessionsIsAGap(t *testing.T) {
 }
 
 func TestChangedRowsAreFoundUnderInnoDBsNames(t *testing.T) {
-	orders, parts := &Table{Name: Name{"my-shop", "\u8ba2\u5355"}}, &Table{Name: Name{"shop", "parts"}}
-	s := &survey{Survey: Survey{Budget: budgetOf(0)}, ctx: t.Context(), Facts: &Facts{Engine: state.MariaDB, Tables: []*Table{orders, parts}}, conn: answers{
-		"TABLESTATS": {{"my@002dshop/@8ba2@5355", "5000"}, {"shop/parts#P#p0", "1000"}, {"shop/parts#p#p1#sp#s0", "2000"}},
-	}}
+	orders := &Table{Name: Name{"my-shop", "\u8ba2\u5355"}}
+	parts := &Table{Name: Name{"shop", "parts"}}
+	s := &survey{Survey: Survey{Budget: budgetOf(0)},
+		ctx:   t.Context(),
+		Facts: &Facts{Engine: state.MariaDB, Tables: []*Table{orders, parts}},
+		conn: answers{
+			"TABLESTATS": {{"my@002dshop/@8ba2@5355", "5000"}, {"shop/parts#P#p0", "1000"}, {"shop/parts#p#p1#sp#s0", "2000"}},
+		}}
 	require.NoError(t, mysqlModified(s))
 	require.Equal(t, []int64{5000, 3000}, []int64{orders.Modified, parts.Modified})
 }
@@ -177,8 +182,9 @@ func (r sameReply) Ask(...string) (reply.Rows, error) {
 
 func TestASurveyEndsOnAnyReplyWithLinearMemory(t *testing.T) {
 	grammar := parsertest.Grammar{
-		Starts:       []string{"", "t", "{", "#\r\nredis_version:7\r\n", "id=1 addr="},
-		Tokens:       append(strings.Fields(`{ } [ ] " : , = "a": "Indexes": null 1 -1 1e999 . user= addr= flags= MariaDB ::1 /`), "\n", "\r\n"),
+		Starts: []string{"", "t", "{", "#\r\nredis_version:7\r\n", "id=1 addr="},
+		Tokens: append(strings.Fields(`{ } [ ] " : , = "a": "Indexes": null 1 -1 1e999 . user= addr= flags= MariaDB ::1 /`),
+			"\n", "\r\n"),
 		BytesPerByte: 2000,
 	}
 	for engine := range surveyors {

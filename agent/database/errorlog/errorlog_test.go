@@ -30,23 +30,29 @@ func TestClasses(t *testing.T) {
 	for engine, lines := range map[state.Engine]map[string]state.LogClass{
 		state.PostgreSQL: {
 			criPrefix + deadlock: state.LogDeadlock,
-			pgPrefix + `FATAL:  streaming replication receiver "walreceiver" could not connect to the primary server: x`: state.LogReplication,
-			`{"log":"` + pgPrefix + `FATAL:  sorry, too many clients already\n","stream":"stderr"}`:                      state.LogConnections,
-			pgPrefix + `app@shop ERROR:  XX001: invalid page in block 3 of relation base/5/16384`:                        state.LogCorruption,
-			pgPrefix + `PANIC:  could not write to file "pg_wal/x": No space left on device`:                             state.LogDiskFull,
-			pgPrefix + `ERROR:  could not resize shared memory segment "/x": No space left on device`:                    state.LogNoMemory,
-			pgPrefix + `LOG:  server process (PID 9) was terminated by signal 9: Killed`:                                 state.LogCrash,
-			pgPrefix + `FATAL:  database "x must be vacuumed" does not exist`:                                            state.LogLogin,
-			pgPrefix + `ERROR:  invalid input syntax for type integer: "x process (PID 1) was terminated by signal"`:     state.LogStatement,
-			pgPrefix + `LOG:  background worker "parallel worker" (PID 9) was terminated by signal 9: Killed`:            state.LogCrash,
-			pgPrefix + `LOG:  background worker "parallel worker" (PID 9) exited with exit code 1`:                       "",
-			pgPrefix + `ERROR:  could not read blocks 0..0 in file "base/5/1": read only 0 of 8192 bytes`:                state.LogCorruption,
-			pgPrefix + `LOG:  checkpoint starting: time`:                                                                 "",
-			pgPrefix + `ERROR:  invalid input syntax for type integer: "PANIC:  invalid page in block"`:                  state.LogStatement,
-			pgPrefix + `STATEMENT:  select 'ERROR:  invalid page in block'`:                                              "",
-			pgPrefix + `LOG:  statement: select 'x process (PID 1) was terminated by signal'`:                            "",
-			criPrefix + "\t" + `' PANIC:  invalid page in block'`:                                                        "",
-			`{"level":"info","record":{"error_severity":"LOG","message":"archive command failed with exit code 1"}}`:     state.LogArchive,
+			pgPrefix +
+				`FATAL:  streaming replication receiver "walreceiver" could not connect to the primary server: x`: state.LogReplication,
+			`{"log":"` + pgPrefix +
+				`FATAL:  sorry, too many clients already\n","stream":"stderr"}`: state.LogConnections,
+			pgPrefix +
+				`app@shop ERROR:  XX001: invalid page in block 3 of relation base/5/16384`: state.LogCorruption,
+			pgPrefix + `PANIC:  could not write to file "pg_wal/x": No space left on device`:          state.LogDiskFull,
+			pgPrefix + `ERROR:  could not resize shared memory segment "/x": No space left on device`: state.LogNoMemory,
+			pgPrefix + `LOG:  server process (PID 9) was terminated by signal 9: Killed`:              state.LogCrash,
+			pgPrefix + `FATAL:  database "x must be vacuumed" does not exist`:                         state.LogLogin,
+			pgPrefix +
+				`ERROR:  invalid input syntax for type integer: "x process (PID 1) was terminated by signal"`: state.LogStatement,
+			pgPrefix + `LOG:  background worker "parallel worker" (PID 9) was terminated by signal 9: Killed`: state.LogCrash,
+			pgPrefix + `LOG:  background worker "parallel worker" (PID 9) exited with exit code 1`:            "",
+			pgPrefix +
+				`ERROR:  could not read blocks 0..0 in file "base/5/1": read only 0 of 8192 bytes`: state.LogCorruption,
+			pgPrefix + `LOG:  checkpoint starting: time`: "",
+			pgPrefix +
+				`ERROR:  invalid input syntax for type integer: "PANIC:  invalid page in block"`: state.LogStatement,
+			pgPrefix + `STATEMENT:  select 'ERROR:  invalid page in block'`:                                          "",
+			pgPrefix + `LOG:  statement: select 'x process (PID 1) was terminated by signal'`:                        "",
+			criPrefix + "\t" + `' PANIC:  invalid page in block'`:                                                    "",
+			`{"level":"info","record":{"error_severity":"LOG","message":"archive command failed with exit code 1"}}`: state.LogArchive,
 			`2027-01-04 22:00:00.123 UTC,"app","shop",77,"10.0.0.1:1",5f.4d,1,"UPDATE",2027-01-04 22:00:00 UTC,3/1,7,` +
 				`ERROR,40P01,"deadlock detected",,,`: state.LogDeadlock,
 		},
@@ -138,7 +144,10 @@ func deadlocks(n uint64) state.ErrorLog {
 }
 
 func TestEachLineOfAContainerCountsOnce(t *testing.T) {
-	const dir, line = "1/root/var/log/pods/shop_db-0_u/pg/", criPrefix + deadlock
+	const (
+		dir  = "1/root/var/log/pods/shop_db-0_u/pg/"
+		line = criPrefix + deadlock
+	)
 	n := newNode(t)
 	n.append(dir+"0.log", criPrefix+"a wrapper script\n")
 	require.Equal(t, state.ErrorLog{Unread: notFound}, n.poll(), "no errors in another format prove nothing")
@@ -161,7 +170,10 @@ func TestEachLineOfAContainerCountsOnce(t *testing.T) {
 }
 
 func TestTheOutputOfAContainerIsFoundByItsCgroup(t *testing.T) {
-	const uid, staticUID = "0b1e7c52-6a3d-4f0e-9d41-5c8e2f7a1b36", "7f3c1d0e9a8b4c6d5e2f1a0b9c8d7e6f"
+	const (
+		uid       = "0b1e7c52-6a3d-4f0e-9d41-5c8e2f7a1b36"
+		staticUID = "7f3c1d0e9a8b4c6d5e2f1a0b9c8d7e6f"
+	)
 	systemd := "/kubepods.slice/kubepods-pod" + strings.ReplaceAll(uid, "-", "_") + ".slice/cri-containerd-c.scope"
 	for name, c := range map[string]struct{ cgroup, declaredUID, directory string }{
 		"no policy, systemd":  {systemd, "", uid},
@@ -170,7 +182,8 @@ func TestTheOutputOfAContainerIsFoundByItsCgroup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t)
-			n.snap.Instances[0].Cgroup.Path, n.snap.Instances[0].PodUID = c.cgroup, c.declaredUID
+			n.snap.Instances[0].Cgroup.Path = c.cgroup
+			n.snap.Instances[0].PodUID = c.declaredUID
 			log := "1/root/var/log/pods/shop_db-0_" + c.directory + "/pg/0.log"
 			n.append(log, criPrefix+deadlock)
 			n.poll()

@@ -72,15 +72,18 @@ func parsePostgres(line string) (severity, string) {
 		name, rest = between(line, `"error_severity":"`, `"`)
 		_, message, _ = strings.Cut(rest, `"message":"`)
 	case strings.Count(prefix, ",") < csvFieldsBeforeMessage:
-		name, message = prefix[len(strings.TrimRightFunc(prefix, func(r rune) bool { return r >= 'A' && r <= 'Z' })):], rest
+		name = prefix[len(strings.TrimRightFunc(prefix, func(r rune) bool { return r >= 'A' && r <= 'Z' })):]
+		message = rest
 		if _, english := postgresSeverities[name]; !english && translatedLine.MatchString(prefix) && rest != "" {
 			return translated, ""
 		}
 	default:
 		if m := csvSeverity.FindStringSubmatch(line); m != nil {
-			name, message = m[1], line[len(m[0]):]
+			name = m[1]
+			message = line[len(m[0]):]
 		}
 	}
+
 	message = message[len(sqlState.FindString(message)):] // log_error_verbosity = verbose adds it
 	s := postgresSeverities[name]
 	for _, start := range postgresQuotes {

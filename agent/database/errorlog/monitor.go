@@ -20,8 +20,9 @@ const (
 	timeout        = 2 * time.Second
 
 	// A log is busy if a poll reads more than quietBytes. The busy logs of a node share the quota of a poll.
-	quietBytes           = 256 << 10
-	busyBytes, busyLines = 64 << 20, 300_000
+	quietBytes = 256 << 10
+	busyBytes  = 64 << 20
+	busyLines  = 300_000
 	// busyPolls is how many polls a log counts as busy, so that a rotation does not end that.
 	busyPolls = 3
 
@@ -99,7 +100,8 @@ func (m *Monitor) Update(ctx context.Context, snap *state.Snapshot) {
 
 	dumped := map[string]bool{}
 	locked := map[string]bool{}
-	m.followed, m.polled = make(map[string]*follower, len(snap.Instances)), snap.Time
+	m.followed = make(map[string]*follower, len(snap.Instances))
+	m.polled = snap.Time
 	for i := range snap.Instances {
 		in := &snap.Instances[i].Instance
 		t := tableOf(in.Engine)
@@ -136,13 +138,15 @@ func (m *Monitor) Update(ctx context.Context, snap *state.Snapshot) {
 }
 
 func withStatusOf(log, latest state.ErrorLog) state.ErrorLog {
-	log.Read, log.Unread = latest.Read, latest.Unread
+	log.Read = latest.Read
+	log.Unread = latest.Unread
 	return log
 }
 
 // poll reads the known log to its end, and then checks whether another has replaced it.
 func (m *Monitor) poll(t *table, in *state.Instance, f *follower, now time.Time) (log state.ErrorLog) {
-	restarted, failed := f.pid != in.MainPID, false
+	restarted := f.pid != in.MainPID
+	failed := false
 	if f.pid != 0 && f.position.pid == f.pid {
 		f.position.pid = in.MainPID // a file on a volume continues
 	}
@@ -162,7 +166,8 @@ func (m *Monitor) poll(t *table, in *state.Instance, f *follower, now time.Time)
 	// A busy server can fill a file and start the next within searchInterval.
 	due := f.busyFor > 0 || now.Sub(f.searched).Abs() >= searchInterval
 	if due || restarted || failed || f.container != in.Container {
-		f.searched, f.container = now, in.Container
+		f.searched = now
+		f.container = in.Container
 		log = log.Plus(m.search(t, in, f, failed, restarted))
 	}
 	switch {
@@ -182,10 +187,12 @@ func (m *Monitor) search(t *table, in *state.Instance, f *follower, failed, rest
 		if s == f.source && !failed {
 			return log
 		}
+
 		r, err := m.read(t, position{source: s, offset: -1})
 		if err != nil || !r.recognized {
 			continue
 		}
+
 		// While a rotated file is still empty, the container's output takes its place. Its lines are old.
 		isOld := s.pid == hostPID && f.source.pid != hostPID && !restarted
 		// A file that is larger than the server can have written has the lines of an earlier time.
@@ -195,9 +202,11 @@ func (m *Monitor) search(t *table, in *state.Instance, f *follower, failed, rest
 				r = whole
 			}
 		}
+
 		r.log.SkippedBytes += uint64(f.backlog)
 		return f.advance(r)
 	}
+
 	if failed {
 		f.position = position{}
 	}
@@ -220,7 +229,8 @@ func (m *Monitor) Report(next *state.Snapshot) {
 		in.DumpConnected = m.dumped[in.ID]
 		in.BackupLocked = m.locked[in.ID]
 		if log, ok := m.unreported[in.ID]; ok {
-			in.ErrorLog, m.unreported[in.ID] = log, withStatusOf(state.ErrorLog{}, log)
+			m.unreported[in.ID] = withStatusOf(state.ErrorLog{}, log)
+			in.ErrorLog = log
 		} else if tableOf(in.Engine) == nil {
 			in.ErrorLog.Unread = "the agent does not know the format of this engine"
 		}

@@ -43,6 +43,7 @@ func (m *Monitor) sourcesOf(in *state.Instance) (all []source) {
 			all = append(all, source{in.MainPID, name})
 		}
 	}
+
 	for fd := 1; fd < maxDescriptors; fd++ {
 		name, _ := os.Readlink(filepath.Join(m.procRoot, strconv.Itoa(in.MainPID), "fd", strconv.Itoa(fd)))
 		isOutput := fd <= 2 && path.IsAbs(name) && !strings.HasPrefix(name, "/dev/")
@@ -53,6 +54,7 @@ func (m *Monitor) sourcesOf(in *state.Instance) (all []source) {
 	if name, err := m.containerLog(in); err == nil {
 		all = append(all, source{hostPID, name})
 	}
+
 	if tableOf(in.Engine) == redis {
 		all = append(all, m.redisLogs(in)...)
 	}
@@ -104,6 +106,7 @@ func (m *Monitor) containerLog(in *state.Instance) (string, error) {
 	if uid == "" || in.Container == "" {
 		return "", errors.ErrUnsupported
 	}
+
 	dir := path.Join(podLogs, in.Namespace+"_"+in.Pod+"_"+uid, in.Container)
 	names, err := safefile.Await(&m.files, timeout, dir, func() ([]string, error) { return safefile.List(m.procRoot, hostPID, dir) })
 	latest := -1

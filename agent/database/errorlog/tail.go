@@ -17,7 +17,8 @@ import (
 
 const (
 	// sampleBytes is what is read of a log to recognize it, and bufferBytes the part of a line that is read.
-	sampleBytes, bufferBytes = 64 << 10, 128 << 10
+	sampleBytes = 64 << 10
+	bufferBytes = 128 << 10
 	// maxBacklog is how far the agent may fall behind a log before it skips lines.
 	maxBacklog = 128 << 20
 )

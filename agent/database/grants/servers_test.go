@@ -47,7 +47,12 @@ func newServer(t *testing.T, engine state.Engine, process *dbserver.Server, err 
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = process.Stop() })
 
-	script := login.Script{Engine: engine, Features: probes.Features(engine), Password: login.NewPassword(), CanaryPassword: login.NewPassword()}
+	script := login.Script{
+		Engine:         engine,
+		Features:       probes.Features(engine),
+		Password:       login.NewPassword(),
+		CanaryPassword: login.NewPassword(),
+	}
 	return &server{t: t, Server: process, script: script}
 }
 

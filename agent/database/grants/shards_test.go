@@ -147,7 +147,8 @@ func mysqlShard(t *testing.T, release string) *shard {
 	if release == "5.7" {
 		return mysqlFamilyShard(start(1), start(2), "SLAVE", changeMaster)
 	}
-	return mysqlFamilyShard(start(1), start(2), "REPLICA", "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '%s', SOURCE_PORT = %d, SOURCE_USER = 'root'")
+	return mysqlFamilyShard(start(1), start(2), "REPLICA",
+		"CHANGE REPLICATION SOURCE TO SOURCE_HOST = '%s', SOURCE_PORT = %d, SOURCE_USER = 'root'")
 }
 
 func mariaDBShard(t *testing.T) *shard {
@@ -157,7 +158,8 @@ func mariaDBShard(t *testing.T) *shard {
 		const access = "SET sql_log_bin = 0;\nALTER USER root@localhost IDENTIFIED BY '';\n"
 		require.NoError(t, os.WriteFile(filepath.Join(parentOf(o), "init"), []byte(access), 0o644))
 
-		o.Args = append(mysqlLogs(id), "--skip-grant-tables=0", "--skip-name-resolve=0", "--init-file="+dir+"/init", "--performance-schema=ON")
+		o.Args = append(mysqlLogs(id), "--skip-grant-tables=0", "--skip-name-resolve=0", "--init-file="+dir+"/init",
+			"--performance-schema=ON")
 		process, err := dbserver.StartMariaDB(t.Context(), o)
 		s := newServer(t, state.MariaDB, process, err)
 		s.useTreeClient("mariadb", "--no-defaults", "-h", loopback, "-P", strconv.Itoa(s.Port), "-u", "root")

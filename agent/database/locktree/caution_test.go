@@ -10,7 +10,10 @@ import (
 )
 
 func TestEndCommandIsOfferedOnlyIfItRollsBack(t *testing.T) {
-	const running, open = state.SessionRunning, state.SessionIdleInTransaction
+	const (
+		running = state.SessionRunning
+		open    = state.SessionIdleInTransaction
+	)
 	for _, c := range []struct {
 		state, wait, text string
 		hidden, offered   bool

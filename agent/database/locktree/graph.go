@@ -89,7 +89,8 @@ func (g *Graph) Note(text string) {
 // Block records that one session waits for another.
 func (g *Graph) Block(waiter, blocker string) {
 	if n := g.Nodes[waiter]; waiter != blocker && !slices.Contains(n.BlockedBy, blocker) {
-		n.Blocked, n.BlockedBy = true, append(n.BlockedBy, blocker)
+		n.Blocked = true
+		n.BlockedBy = append(n.BlockedBy, blocker)
 		g.Nodes[waiter] = n
 	}
 }
@@ -116,9 +117,11 @@ func (g *Graph) Blocking() *state.Blocking {
 	if len(roots) == 0 {
 		return nil
 	}
+
 	// A session that waits for an unknown one is not the real root.
 	guess := g.Guess || slices.ContainsFunc(roots, func(key string) bool { return g.Nodes[key].Blocked })
-	b, seen := &state.Blocking{Time: g.Time, Guess: guess}, map[string]bool{}
+	b := &state.Blocking{Time: g.Time, Guess: guess}
+	seen := map[string]bool{}
 	for _, root := range roots {
 		tree := span(root, waiters, seen)
 		links := g.appendTree(nil, tree, root, 0)
@@ -129,6 +132,7 @@ func (g *Graph) Blocking() *state.Blocking {
 		b.Waiting += links[0].Waiting
 		b.Chain = append(b.Chain, links[:min(len(links), MaxTree, maxChain-len(b.Chain))]...)
 	}
+
 	for key := range seen {
 		b.Longest = max(b.Longest, g.Nodes[key].Age)
 	}
@@ -167,7 +171,8 @@ func span(root string, waiters map[string][]string, seen map[string]bool) map[st
 	for queue := []string{root}; len(queue) > 0; queue = queue[1:] {
 		for _, key := range waiters[queue[0]] {
 			if !seen[key] {
-				seen[key], tree[queue[0]] = true, append(tree[queue[0]], key)
+				seen[key] = true
+				tree[queue[0]] = append(tree[queue[0]], key)
 				queue = append(queue, key)
 			}
 		}
@@ -193,7 +198,8 @@ func Trees(chain []state.ChainLink) (trees [][]state.ChainLink) {
 	start := 0
 	for end := 1; end <= len(chain); end++ {
 		if end == len(chain) || chain[end].Depth == 0 {
-			trees, start = append(trees, chain[start:end]), end
+			trees = append(trees, chain[start:end])
+			start = end
 		}
 	}
 	return trees

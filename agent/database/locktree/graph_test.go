@@ -39,10 +39,12 @@ func TestChains(t *testing.T) {
 	} {
 		require.Equal(t, want, outline(graph(edges)), edges)
 	}
+
 	g := graph("")
 	for i := range 1000 {
 		g.Block(fmt.Sprint(i), "a")
 	}
+
 	require.Len(t, g.Blocking().Chain, MaxTree)
 	require.Equal(t, 1000, g.Blocking().Waiting)
 	g.Nodes["a"] = Node{Blocked: true}

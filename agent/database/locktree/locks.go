@@ -41,6 +41,7 @@ func (g *Graph) AddLock(l Lock) {
 			queued = append(queued, r)
 		}
 	}
+
 	for _, r := range queued {
 		// MariaDB shows an upgraded lock in its original mode, so any holder could be the blocker.
 		if !g.blockOn(r, blocked) && g.blockOn(Request{r.Session, "X"}, l.Granted) {

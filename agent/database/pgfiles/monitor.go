@@ -46,7 +46,8 @@ func NewMonitor(procRoot string) *Monitor { return &Monitor{procRoot: procRoot} 
 
 // Update reads the files that are due. It can wait for a volume, so it must not run in the tick.
 func (m *Monitor) Update(_ context.Context, snap *state.Snapshot) {
-	before, readings := m.latest(), map[string]reading{}
+	before := m.latest()
+	readings := map[string]reading{}
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
 		probed := in.Active != nil && in.Active.Role != ""

@@ -160,6 +160,7 @@ func (s *settingSearch) includeDir(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		if strings.HasPrefix(name, ".") || path.Ext(name) != ".conf" {
 			continue

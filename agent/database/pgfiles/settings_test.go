@@ -36,7 +36,11 @@ func TestNeededStandbys(t *testing.T) {
 }
 
 func TestStandbyNames(t *testing.T) {
-	const main, auto, set = "/data/postgresql.conf", "/data/postgresql.auto.conf", "synchronous_standby_names = "
+	const (
+		main = "/data/postgresql.conf"
+		auto = "/data/postgresql.auto.conf"
+		set  = "synchronous_standby_names = "
+	)
 	const unknown = "?"
 	for name, c := range map[string]struct {
 		files texts

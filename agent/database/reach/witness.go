@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	connectTimeout, replyTimeout = 2 * time.Second, 3 * time.Second
+	connectTimeout = 2 * time.Second
+	replyTimeout   = 3 * time.Second
 	// maxHandshakes is the limit for one run of a MySQL server, which blocks a host after max_connect_errors (100)
 	// handshakes without a login. Clients can share this node's address.
 	maxHandshakes = 24
@@ -53,6 +54,7 @@ func (w *Witness) Test(ctx context.Context, to netip.AddrPort, wire state.Wire, 
 	if !waits {
 		return outcome, err
 	}
+
 	conn, err := (&net.Dialer{Timeout: connectTimeout}).DialContext(ctx, "tcp", to.String())
 	if err != nil {
 		return failure(err)
@@ -64,6 +66,7 @@ func (w *Witness) Test(ctx context.Context, to netip.AddrPort, wire state.Wire, 
 	if wire == state.WireMySQL && (replies(conn, "", replyTimeout/2) || replies(conn, proxyHeader, replyTimeout/2)) {
 		return agentpb.ReachAnswered, nil
 	}
+
 	reset(conn)
 	return agentpb.ReachSilent, nil
 }
@@ -81,6 +84,7 @@ func testPort(ctx context.Context, to netip.AddrPort) (string, error) {
 	if err != nil {
 		return failure(err)
 	}
+
 	reset(conn)
 	return agentpb.ReachOpen, nil
 }

@@ -73,12 +73,15 @@ func TestOnlyAFrozenServerIsSilent(t *testing.T) {
 
 func TestMySQLHandshakesAreLimitedForEachRun(t *testing.T) {
 	const maxConnectErrors = 100
-	w, address, outcomes := &Witness{}, listen(t, greet), map[string]int{}
+	w := &Witness{}
+	address := listen(t, greet)
+	outcomes := map[string]int{}
 	for range maxConnectErrors {
 		outcome, err := w.Test(t.Context(), address, state.WireMySQL, "first")
 		require.NoError(t, err)
 		outcomes[outcome]++
 	}
+
 	require.Equal(t, 24, outcomes[agentpb.ReachAnswered]+outcomes[agentpb.ReachSilent])
 	outcome, err := w.Test(t.Context(), address, state.WireMySQL, "restarted")
 	require.NoError(t, err)

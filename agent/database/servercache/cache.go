@@ -109,10 +109,12 @@ func Read(s Server, e state.Engine) (Cache, error) {
 	if err := s.Within(queryTimeout); err != nil {
 		return Cache{}, err
 	}
+
 	c, err := resizers()[e.Traits().Cache].read(s)
 	if err != nil {
 		return Cache{}, fmt.Errorf("read the cache size: %w", err)
 	}
+
 	c.Unit = max(c.Unit, 1)
 	return c, nil
 }
@@ -161,17 +163,22 @@ func Set(ctx context.Context, s Server, e state.Engine, bytes int64) (Cache, err
 	if err != nil {
 		return c, err
 	}
+
 	if err := c.Check(bytes); err != nil {
 		return c, err
 	}
-	to, oldFailure := c.Fit(bytes), c.GaveUp
+
+	to := c.Fit(bytes)
+	oldFailure := c.GaveUp
 	if to == c.Bytes {
 		return c, nil
 	}
+
 	limit := 10 * time.Minute
 	if d, ok := ctx.Deadline(); ok {
 		limit = time.Until(d)
 	}
+
 	for err = s.Within(limit); err == nil; {
 		if err = resizers()[e.Traits().Cache].set(s, to); !errors.Is(err, errRetry) {
 			break
@@ -181,6 +188,7 @@ func Set(ctx context.Context, s Server, e state.Engine, bytes int64) (Cache, err
 	if err != nil {
 		return c, fmt.Errorf("set the cache to %dMi: %w", to>>20, err)
 	}
+
 	// Some servers report the new size immediately, others only when the resize completes. The server's
 	// background thread may also take a moment to start.
 	for asked := time.Now(); ; {
@@ -195,6 +203,7 @@ func Set(ctx context.Context, s Server, e state.Engine, bytes int64) (Cache, err
 		case !c.Changing && time.Since(asked) > startTimeout:
 			return c, fmt.Errorf("the server's cache is %dMi instead of the requested %dMi", c.Bytes>>20, to>>20)
 		}
+
 		if err := waitToPoll(ctx, fmt.Sprintf("the server is still resizing its cache to %dMi", to>>20)); err != nil {
 			return c, err
 		}

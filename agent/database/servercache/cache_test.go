@@ -40,7 +40,8 @@ func (s *innodb) Ask(words ...string) (reply.Rows, error) {
 	switch {
 	case strings.Contains(sql, "GLOBAL VARIABLES"):
 		return reply.Of(
-			row("innodb_buffer_pool_size", s.size), row("innodb_buffer_pool_chunk_size", s.chunk), row("innodb_buffer_pool_instances", s.instances),
+			row("innodb_buffer_pool_size", s.size), row("innodb_buffer_pool_chunk_size", s.chunk),
+			row("innodb_buffer_pool_instances", s.instances),
 			row("innodb_buffer_pool_size_max", s.most), row("innodb_page_size", 16384),
 		), nil
 	case strings.Contains(sql, "GLOBAL STATUS"):
@@ -49,10 +50,13 @@ func (s *innodb) Ask(words ...string) (reply.Rows, error) {
 		case 3:
 			s.says = "Withdrawing blocks to be shrunken."
 		case 0:
-			s.size, s.pool, s.says = s.to, s.to, "Completed resizing buffer pool at 261218  5:00:00."
+			s.size = s.to
+			s.pool = s.to
+			s.says = "Completed resizing buffer pool at 261218  5:00:00."
 		}
 		return reply.Of(
-			row("Innodb_buffer_pool_resize_status", s.says), row("Innodb_buffer_pool_pages_total", s.pool/16384), row("Innodb_buffer_pool_pages_free", s.free),
+			row("Innodb_buffer_pool_resize_status", s.says), row("Innodb_buffer_pool_pages_total", s.pool/16384),
+			row("Innodb_buffer_pool_pages_free", s.free),
 			row("Innodb_pages_read", s.read), row("Innodb_pages_created", s.created),
 		), nil
 	case strings.Contains(sql, "innodb_buffer_pool_size="):
@@ -69,7 +73,8 @@ func (s *innodb) Ask(words ...string) (reply.Rows, error) {
 
 		s.to = n
 		if s.chunk == 0 {
-			s.size, s.pool = n, n
+			s.size = n
+			s.pool = n
 			break
 		}
 
@@ -92,8 +97,11 @@ func TestABufferPoolIsSizedAndWaitedFor(t *testing.T) {
 		"after one that is under way": {chunk: 128 << 20, late: true, to: 2 << 30, looks: 5, says: "Resizing also other hash tables."},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, chunk := &as, as.chunk
-			s.size, s.pool, s.instances = 1<<30, 1<<30, 2
+			s := &as
+			chunk := as.chunk
+			s.size = 1 << 30
+			s.pool = 1 << 30
+			s.instances = 2
 			c, err := Set(t.Context(), s, state.MariaDB, 700<<20)
 			require.NoError(t, err)
 			require.False(t, c.Changing)
@@ -116,6 +124,7 @@ func TestInvalidSizeIsRejectedUpFront(t *testing.T) {
 		_, err := Set(t.Context(), s, state.MySQL, size)
 		require.ErrorContains(t, err, want)
 	}
+
 	require.EqualValues(t, 1<<30, s.size)
 	_, err := Set(t.Context(), s, state.PostgreSQL, 1<<30)
 	require.ErrorContains(t, err, "shared_buffers")
@@ -185,15 +194,29 @@ func TestACacheThatIsNotFullYetIsCountedAsIfItWere(t *testing.T) {
 		engine        state.Engine
 		inUse, as, is int64
 	}{
-		"just started":                        {&innodb{size: 8 * gib, pool: 8 * gib, free: pages(7 * gib), read: pages(gib)}, state.MariaDB, 3 * gib, 8 * gib, 10 * gib},
-		"just started, and made smaller":      {&innodb{size: 8 * gib, pool: 8 * gib, free: pages(7 * gib), read: pages(gib)}, state.MariaDB, 3 * gib, 4 * gib, 6 * gib},
-		"full, and made smaller":              {&innodb{size: 8 * gib, pool: 8 * gib, read: pages(90 * gib)}, state.MySQL, 10 * gib, 4 * gib, 6 * gib},
-		"it was full, and a table is dropped": {&innodb{size: 8 * gib, pool: 8 * gib, free: pages(6 * gib), created: pages(8 * gib)}, state.MySQL, 10 * gib, 8 * gib, 10 * gib},
-		"temporary tables came and went":      {&innodb{size: 8 * gib, pool: 8 * gib, free: pages(7 * gib), created: pages(90 * gib)}, state.MySQL, 3 * gib, 8 * gib, 10 * gib},
-		"MongoDB has just started":            {&documents{size: 8 * gib, used: gib + 100<<20}, state.MongoDB, 3 * gib, 8 * gib, 10 * gib},
-		"MongoDB is full, and made smaller":   {&documents{size: 8 * gib, used: 9 * gib}, state.MongoDB, 10 * gib, 4 * gib, 6 * gib},
-		"Redis has expired most":              {&kv{max: 4 * gib, used: gib, policy: "allkeys-lru"}, state.Redis, 3 * gib, 4 * gib, 4 * gib},
-		"Redis has more beside it":            {&kv{max: 4 * gib, used: 4 * gib, policy: "allkeys-lru"}, state.Redis, 5 * gib, 2 * gib, 3 * gib},
+		"just started": {
+			&innodb{size: 8 * gib, pool: 8 * gib, free: pages(7 * gib), read: pages(gib)}, state.MariaDB, 3 * gib, 8 * gib, 10 * gib,
+		},
+		"just started, and made smaller": {
+			&innodb{size: 8 * gib, pool: 8 * gib, free: pages(7 * gib), read: pages(gib)}, state.MariaDB, 3 * gib, 4 * gib, 6 * gib,
+		},
+		"full, and made smaller": {
+			&innodb{size: 8 * gib, pool: 8 * gib, read: pages(90 * gib)}, state.MySQL, 10 * gib, 4 * gib, 6 * gib,
+		},
+		"it was full, and a table is dropped": {
+			&innodb{size: 8 * gib, pool: 8 * gib, free: pages(6 * gib), created: pages(8 * gib)}, state.MySQL, 10 * gib, 8 * gib, 10 * gib,
+		},
+		"temporary tables came and went": {
+			&innodb{size: 8 * gib, pool: 8 * gib, free: pages(7 * gib), created: pages(90 * gib)}, state.MySQL, 3 * gib, 8 * gib, 10 * gib,
+		},
+		"MongoDB has just started":          {&documents{size: 8 * gib, used: gib + 100<<20}, state.MongoDB, 3 * gib, 8 * gib, 10 * gib},
+		"MongoDB is full, and made smaller": {&documents{size: 8 * gib, used: 9 * gib}, state.MongoDB, 10 * gib, 4 * gib, 6 * gib},
+		"Redis has expired most": {
+			&kv{max: 4 * gib, used: gib, policy: "allkeys-lru"}, state.Redis, 3 * gib, 4 * gib, 4 * gib,
+		},
+		"Redis has more beside it": {
+			&kv{max: 4 * gib, used: 4 * gib, policy: "allkeys-lru"}, state.Redis, 5 * gib, 2 * gib, 3 * gib,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			has, err := Read(c.server, c.engine)
@@ -228,7 +251,8 @@ func (s *kv) Ask(args ...string) (reply.Rows, error) {
 		return reply.Of([]string{fmt.Sprintf("rdb_bgsave_in_progress:%d\r\n", s.saving)}), nil
 	case "CONFIG SET":
 		n, err := strconv.ParseInt(args[3], 10, 64)
-		s.max, s.used = n, min(s.used, n)
+		s.max = n
+		s.used = min(s.used, n)
 		return reply.Of([]string{"OK"}), err
 	}
 	return reply.Of([]string{"OK"}), nil
@@ -240,8 +264,13 @@ func TestRedisMaxmemory(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 512<<20, c.Bytes)
 
-	for says, s := range map[string]*kv{"noeviction cannot evict": {policy: "noeviction"}, "volatile-lru cannot evict": {policy: "volatile-lru"}, "a replica": {policy: "allkeys-lru", role: "slave"}} {
-		s.max, s.used = 1<<30, 900<<20
+	for says, s := range map[string]*kv{
+		"noeviction cannot evict":   {policy: "noeviction"},
+		"volatile-lru cannot evict": {policy: "volatile-lru"},
+		"a replica":                 {policy: "allkeys-lru", role: "slave"},
+	} {
+		s.max = 1 << 30
+		s.used = 900 << 20
 		_, err = Set(t.Context(), s, state.Valkey, 950<<20)
 		require.ErrorContains(t, err, says)
 	}
@@ -319,7 +348,8 @@ func TestLimitExceedsTiDBsMemoryLimit(t *testing.T) {
 		require.NoError(t, CheckLimit(s, state.TiDB, 8<<30), s)
 	}
 	for _, s := range []tidb{"8GB", "32GiB", "1TB", "9000MB", "17179869184"} {
-		require.ErrorContains(t, CheckLimit(s, state.TiDB, 8<<30), "tidb_server_memory_limit is "+string(s)+", so the server would be OOM-killed at 8192Mi")
+		require.ErrorContains(t, CheckLimit(s, state.TiDB, 8<<30),
+			"tidb_server_memory_limit is "+string(s)+", so the server would be OOM-killed at 8192Mi")
 	}
 	require.NoError(t, CheckLimit(tidb("32GB"), state.MySQL, 8<<30))
 }

@@ -18,14 +18,17 @@ import (
 )
 
 // of binds a release to what starts it.
-func of(release string, start func(context.Context, string, dbserver.Options) (*dbserver.Server, error)) func(context.Context, dbserver.Options) (*dbserver.Server, error) {
+func of(
+	release string, start func(context.Context, string, dbserver.Options) (*dbserver.Server, error),
+) func(context.Context, dbserver.Options) (*dbserver.Server, error) {
 	return func(ctx context.Context, o dbserver.Options) (*dbserver.Server, error) { return start(ctx, release, o) }
 }
 
 func TestMySQLsBufferPool(t *testing.T) {
 	for _, release := range []string{"8.0", "8.4", "9"} {
 		t.Run(release, func(t *testing.T) {
-			s, in := login(t, state.MySQL, of(release, dbserver.StartMySQL), "CREATE USER dba@localhost IDENTIFIED BY 'pass word'; GRANT SYSTEM_VARIABLES_ADMIN ON *.* TO dba@localhost", "dba",
+			s, in := login(t, state.MySQL, of(release, dbserver.StartMySQL),
+				"CREATE USER dba@localhost IDENTIFIED BY 'pass word'; GRANT SYSTEM_VARIABLES_ADMIN ON *.* TO dba@localhost", "dba",
 				"--innodb-buffer-pool-chunk-size=16M", "--innodb-buffer-pool-instances=2")
 			for _, size := range []int64{256 << 20, 96<<20 + 12345, 160 << 20} {
 				c, err := Set(t.Context(), in, state.MySQL, size)
@@ -66,11 +69,13 @@ func TestMongoDBGivesBackItsCache(t *testing.T) {
 				_, err := in.Ask(`{"insert": "fill", "documents": [` + strings.Repeat(document+",", 31) + document + `]}`)
 				require.NoError(t, err)
 			}
+
 			// The server evicts dirty pages at its own pace, so only a scan of clean ones leaves the cache full.
 			for _, command := range []string{`{"fsync": 1}`, `{"count": "fill", "query": {"x": ""}}`} {
 				_, err := in.Ask(command)
 				require.NoError(t, err)
 			}
+
 			c, err := Read(in, state.MongoDB)
 			require.NoError(t, err)
 			require.EqualValues(t, 256<<20, c.Bytes)
@@ -79,7 +84,8 @@ func TestMongoDBGivesBackItsCache(t *testing.T) {
 			require.NoError(t, err)
 			require.LessOrEqual(t, c.UsedBytes, int64(64<<20))
 			if release == "7.0" { // later ones take their time
-				require.Eventually(t, func() bool { return resident(t, s.PID) < before-(64<<20) }, 45*time.Second, 100*time.Millisecond, "the kernel has it back")
+				require.Eventually(t, func() bool { return resident(t, s.PID) < before-(64<<20) }, 45*time.Second, 100*time.Millisecond,
+					"the kernel has it back")
 			}
 		})
 	}

@@ -16,10 +16,12 @@ func readInnoDB(s Server) (Cache, error) {
 	if err != nil {
 		return Cache{}, err
 	}
+
 	st, err := showValues(s, "SHOW /* mooring */ GLOBAL STATUS LIKE 'innodb%'")
 	if err != nil {
 		return Cache{}, err
 	}
+
 	c := Cache{Bytes: number(v, "innodb_buffer_pool_size"), Unit: 1 << 20, MaxBytes: number(v, "innodb_buffer_pool_size_max")}
 	if c.Bytes <= 0 {
 		return c, fmt.Errorf("the server does not report innodb_buffer_pool_size")
@@ -27,6 +29,7 @@ func readInnoDB(s Server) (Cache, error) {
 	if chunk := number(v, "innodb_buffer_pool_chunk_size"); chunk > 0 {
 		c.Unit = chunk * max(number(v, "innodb_buffer_pool_instances"), 1)
 	}
+
 	page := max(number(v, "innodb_page_size"), 4<<10)
 	c.UsedBytes = (number(st, "innodb_buffer_pool_pages_total") - number(st, "innodb_buffer_pool_pages_free")) * page
 	// Freed pages, such as those of a dropped table, still occupy memory.
@@ -41,6 +44,7 @@ func readInnoDB(s Server) (Cache, error) {
 		c.GaveUp = strings.Map(printable, status)
 		return c, nil
 	}
+
 	total := number(st, "innodb_buffer_pool_pages_total") * page
 	c.Changing = !over || total > c.Bytes || total < c.Bytes-c.Bytes/8
 	return c, nil

@@ -14,7 +14,10 @@ import (
 
 // The delay between two requests doubles from firstDelay to lastDelay, because the answer rarely changes and a status
 // port with TLS logs each attempt. It starts again at each new CPU limit, which some versions follow.
-const firstDelay, lastDelay = 5 * time.Second, time.Hour
+const (
+	firstDelay = 5 * time.Second
+	lastDelay  = time.Hour
+)
 
 // Monitor is safe for concurrent use.
 type Monitor struct {
@@ -55,22 +58,28 @@ func (m *Monitor) Report(next *state.Snapshot, now time.Time) {
 		if sizing := in.Engine.Sizing(); sizing.CPUMetric == "" && sizing.MemoryDelay == 0 {
 			continue
 		}
-		s, r := known[in.ID], &in.Resources
+
+		s := known[in.ID]
+		r := &in.Resources
 		if s == nil || s.pid != in.MainPID {
 			s = &server{pid: in.MainPID}
 		}
+
 		m.servers[in.ID] = s
 		if in.Err != "" {
 			continue
 		}
 		if r.CPUMillicores != s.cpuLimit {
-			s.due, s.delay = now, 0
+			s.due = now
+			s.delay = 0
 		}
 		// The first limit counts too, because the previous agent may have just lowered it.
 		if r.MemoryLimitBytes > 0 && (s.memoryLimit == 0 || r.MemoryLimitBytes < s.memoryLimit) {
 			s.memoryLowered = now
 		}
-		s.cpuLimit, s.memoryLimit = r.CPUMillicores, r.MemoryLimitBytes
+
+		s.cpuLimit = r.CPUMillicores
+		s.memoryLimit = r.MemoryLimitBytes
 		r.UsableMillicores = s.usableMillicores
 	}
 }

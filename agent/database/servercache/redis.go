@@ -64,6 +64,7 @@ func evictionBlocker(s Server, policy string) (string, error) {
 			return "it is a replica and evicts only what its primary evicts: resize the primary first", nil
 		}
 	}
+
 	if !strings.HasPrefix(policy, "allkeys-") {
 		return "its eviction policy " + policy + " cannot evict every key, so the server would reject writes", nil
 	}

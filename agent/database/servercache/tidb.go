@@ -14,6 +14,7 @@ func checkTiDB(s Server, limit int64) error {
 	if err != nil {
 		return nil
 	}
+
 	text := all["tidb_server_memory_limit"]
 	digits := strings.TrimRight(text, "KMGTiB")
 	shift := map[string]int{"K": 10, "M": 20, "G": 30, "T": 40}[strings.TrimRight(text[len(digits):], "iB")]
@@ -21,6 +22,7 @@ func checkTiDB(s Server, limit int64) error {
 	if err != nil || math.Ldexp(n, shift) < float64(limit) {
 		return nil
 	}
+
 	return fmt.Errorf("tidb_server_memory_limit is %.40s, so the server would be OOM-killed at %dMi before it cancels a statement: "+
 		"set it to a percentage first, which applies to each server's own limit", text, limit>>20)
 }

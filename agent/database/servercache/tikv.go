@@ -21,12 +21,14 @@ func (s *tikvSize) UnmarshalJSON(b []byte) error {
 	if text == "null" {
 		return nil
 	}
+
 	digits := strings.TrimRight(text, "KMGTPiB")
 	shift, known := map[string]int{"": 0, "K": 10, "M": 20, "G": 30, "T": 40, "P": 50}[strings.TrimRight(text[len(digits):], "iB")]
 	n, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil || !known || n < 0 || n > math.MaxInt64>>shift {
 		return fmt.Errorf("%.40q is not a size", text)
 	}
+
 	*s = tikvSize(n << shift)
 	return nil
 }
@@ -69,7 +71,8 @@ func readTiKV(s Server) (Cache, error) {
 	}
 	cache := config.Storage.Cache
 	if cache.Capacity == 0 || cache.Shared != nil && !*cache.Shared {
-		return Cache{}, errors.New("the server does not report a single shared block cache: set storage.block-cache.capacity and keep shared enabled")
+		return Cache{}, errors.New(
+			"the server does not report a single shared block cache: set storage.block-cache.capacity and keep shared enabled")
 	}
 	c := Cache{Bytes: int64(cache.Capacity), Unit: 1}
 	if config.Limit > 0 {

@@ -35,7 +35,8 @@ func (s *tikv) Ask(words ...string) (reply.Rows, error) {
 func (s *tikv) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.Method + " " + r.URL.Path {
 	case "GET /config":
-		fmt.Fprintf(w, `{"memory-usage-limit":"10GiB","storage":{"data-dir":"/data","block-cache":{"shared":%t,"capacity":%s}}}`, !s.unshared, s.capacity)
+		fmt.Fprintf(w, `{"memory-usage-limit":"10GiB","storage":{"data-dir":"/data","block-cache":{"shared":%t,"capacity":%s}}}`,
+			!s.unshared, s.capacity)
 	case "GET /metrics":
 		for _, db := range []string{"kv", "raft"} {
 			if s.used != "" {
@@ -58,13 +59,25 @@ func (s *tikv) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func TestTiKVSaysSizesInSeveralWays(t *testing.T) {
 	for said, want := range map[string]int64{
-		`"3686MiB"`: 3686 << 20, `"4GiB"`: 4 << 30, `"1TiB"`: 1 << 40, `"512MB"`: 512 << 20, `"7KiB"`: 7 << 10, `"3865470566B"`: 3865470566, `3865470566`: 3865470566,
-		`null`: 0, `"0KiB"`: 0, `"45%"`: 0, `-1`: 0, `"1KM"`: 0, `"99999PiB"`: 0,
+		`"3686MiB"`:     3686 << 20,
+		`"4GiB"`:        4 << 30,
+		`"1TiB"`:        1 << 40,
+		`"512MB"`:       512 << 20,
+		`"7KiB"`:        7 << 10,
+		`"3865470566B"`: 3865470566,
+		`3865470566`:    3865470566,
+		`null`:          0,
+		`"0KiB"`:        0,
+		`"45%"`:         0,
+		`-1`:            0,
+		`"1KM"`:         0,
+		`"99999PiB"`:    0,
 	} {
 		c, err := Read(&tikv{capacity: said}, state.TiKV)
 		require.Equal(t, want, c.Bytes, said)
 		require.Equal(t, want == 0, err != nil, "%s: %v", said, err)
 	}
+
 	_, err := Read(&tikv{capacity: `"4GiB"`, unshared: true}, state.TiKV)
 	require.ErrorContains(t, err, "keep shared enabled")
 	_, err = Read(&tikv{capacity: `"4GiB"`, used: "NaN"}, state.TiKV)
@@ -93,6 +106,7 @@ func TestTheBlockCacheOfTiKVIsSized(t *testing.T) {
 		_, err := Set(t.Context(), s, state.TiKV, 9500<<20)
 		require.ErrorContains(t, err, "exceeds the 9216Mi that the server accepts without a restart")
 	}
+
 	_, err := Set(t.Context(), &tikv{capacity: `"4GiB"`, refuses: true}, state.TiKV, 2<<30)
 	require.ErrorContains(t, err, `with status 500: "failed to update`)
 }

@@ -15,11 +15,13 @@ func UsableCPU(s Server, e state.Engine) (int64, error) {
 	if err := s.Within(queryTimeout); err != nil {
 		return 0, err
 	}
+
 	metric := e.Sizing().CPUMetric
 	line, err := requestStatus(s, "GET", "/metrics", metric+" ")
 	if err != nil {
 		return 0, err
 	}
+
 	cpus, err := strconv.ParseUint(strings.TrimPrefix(line, metric+" "), 10, 16)
 	if err != nil {
 		return 0, fmt.Errorf("the server does not report %s", metric)

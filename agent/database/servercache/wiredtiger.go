@@ -54,6 +54,7 @@ func setWiredTiger(s Server, bytes int64) error {
 		_, err = s.Ask(size)
 		return err
 	}
+
 	// Leave the parameter unchanged if it is already enabled or the server uses another allocator.
 	was, err := reply.QueryRow[string](s, `{"getParameter": 1, "`+aggressiveDecommit+`": 1}`, aggressiveDecommit)
 	if err == nil && was == "0" {
@@ -61,6 +62,7 @@ func setWiredTiger(s Server, bytes int64) error {
 			defer func() { _, _ = s.Ask(`{"setParameter": 1, "` + aggressiveDecommit + `": 0}`) }()
 		}
 	}
+
 	for _, err = s.Ask(size); err == nil; time.Sleep(pollInterval) {
 		c, err = readWiredTiger(s)
 		if c.UsedBytes <= bytes {

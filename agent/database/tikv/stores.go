@@ -38,7 +38,9 @@ func Read(ctx context.Context, d activeprobe.LoginDialer, in *state.Instance) *a
 	return summarize(all)
 }
 
-func connect(ctx context.Context, d activeprobe.LoginDialer, in *state.Instance) (_ *activeprobe.Session, read func(reply.Querier) ([]store, error), _ error) {
+func connect(
+	ctx context.Context, d activeprobe.LoginDialer, in *state.Instance,
+) (_ *activeprobe.Session, read func(reply.Querier) ([]store, error), _ error) {
 	if in.Engine == state.PD {
 		s, err := activeprobe.OpenStatus(ctx, d.ProcRoot, activeprobe.Target{Engine: in.Engine, PID: in.MainPID, Ports: in.Ports})
 		return s, fromPD, err
@@ -73,6 +75,7 @@ func fromPD(s reply.Querier) ([]store, error) {
 	if err := get(s, "/pd/api/v1/stores", &listed); err != nil {
 		return nil, err
 	}
+
 	// The list of stores has pending_peer_count only from PD 8.2.
 	for _, check := range []string{"down-peer", "pending-peer"} {
 		var late struct{ Regions []region }
@@ -80,6 +83,7 @@ func fromPD(s reply.Querier) ([]store, error) {
 			// The reply is too long if thousands of regions have such a peer.
 			return append(listed.Stores, unlistedRegions()), nil
 		}
+
 		for _, r := range late.Regions {
 			for _, down := range r.Down {
 				addLatePeers(listed.Stores, down.Peer.Store, 1)
@@ -103,7 +107,8 @@ type peer struct {
 
 // unlistedRegions stands for the stores of regions that may have down or pending peers.
 func unlistedRegions() (s store) {
-	s.Meta.State, s.Status.LatePeers = stateUp, 1
+	s.Meta.State = stateUp
+	s.Status.LatePeers = 1
 	return s
 }
 
@@ -171,7 +176,10 @@ func addLatePeers(all []store, id uint64, n int) {
 	}
 }
 
-const stateUp, stateTombstone = "Up", "Tombstone"
+const (
+	stateUp        = "Up"
+	stateTombstone = "Tombstone"
+)
 
 var validAddress = regexp.MustCompile(`^[-\w.:\[\]]{1,260}$`)
 
@@ -184,6 +192,7 @@ func summarize(all []store) *agentpb.Stores {
 	if len(all) == 0 {
 		return &agentpb.Stores{Error: "no TiKV store is listed"}
 	}
+
 	out := &agentpb.Stores{}
 	for _, s := range all {
 		if s.Meta.State != stateUp || s.Status.LatePeers > 0 {

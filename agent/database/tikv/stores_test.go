@@ -32,7 +32,10 @@ func unhealthy(t *testing.T, read func(reply.Querier) ([]store, error), r replie
 }
 
 func TestStoresFromPD(t *testing.T) {
-	const stores, downPeers = "/pd/api/v1/stores", "/pd/api/v1/regions/check/down-peer"
+	const (
+		stores    = "/pd/api/v1/stores"
+		downPeers = "/pd/api/v1/regions/check/down-peer"
+	)
 	const pendingPeers = "/pd/api/v1/regions/check/pending-peer"
 	r := replies{stores: {{"200", `{"count": 6, "stores": [
 		{"store": {"id": 1, "address": "kv-0.peer:20160", "state_name": "Up"}, "status": {"region_count": 9}},

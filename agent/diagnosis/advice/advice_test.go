@@ -28,6 +28,7 @@ func TestEveryActionIsWordedForItsReader(t *testing.T) {
 			}
 		}
 	}
+
 	for _, replaced := range wireTemplates {
 		for name := range replaced {
 			assert.Contains(t, templates, name)
@@ -49,6 +50,7 @@ func TestCommandsFitTheReaderAndTheOwner(t *testing.T) {
 	} {
 		assert.Regexp(t, "is intended, raise the limit: "+want, r.Next(LimitCaller.Then(RaiseCPU.With(1500))))
 	}
+
 	assert.Regexp(t, "DatabasePolicy to pin it$", Reader{Owner: managed}.Next(MigrateMemory))
 	assert.Regexp(t, "bound; mooringctl doctor", Reader{}.Next(AssumeLowerBound.Then(CheckProbeCapacity)))
 }
@@ -90,19 +92,22 @@ func TestLockViewsPerEngine(t *testing.T) {
 	}
 	general := lockViews("", anyLock)
 	for _, f := range state.Engines() {
-		engine, protocol := f.Engine, state.Engine(f.Wire)
+		engine := f.Engine
+		protocol := state.Engine(f.Wire)
 		if original, ok := same[engine]; ok {
 			for _, kind := range []string{anyLock, rowLock, tableLock, advisoryLock} {
 				assert.Equal(t, lockViews(original, kind), lockViews(engine, kind), "%s, %q lock", engine, kind)
 			}
 			continue
 		}
+
 		want, listed := views[engine]
 		if !listed {
 			assert.False(t, engine == protocol || engine.Description().Inspected, "set LockViews for %s, and list them here", engine)
 			assert.Equal(t, general, lockViews(engine, anyLock), "list the lock views of %s here", engine)
 			continue
 		}
+
 		assert.Regexp(t, want, Reader{Engine: engine}.Next(confirmBlocker), engine)
 		if engine != protocol {
 			assert.NotEqual(t, lockViews(protocol, anyLock), lockViews(engine, anyLock), "%s has views of its own", engine)
@@ -155,7 +160,8 @@ func TestABlockerIsEndedOnlyIfThatIsSafe(t *testing.T) {
 	assert.Equal(t, listSessions, ForBlocker(b, true, false))
 	b.Guess = true
 	assert.Equal(t, confirmBlocker, ForBlocker(b, true, true))
-	b.Guess, b.Chain[0].Text = false, "commit"
+	b.Guess = false
+	b.Chain[0].Text = "commit"
 	assert.Contains(t, Reader{}.Next(ForBlocker(b, true, true)), "do not end")
 	assert.Equal(t, reviewBlocker, ForBlocker(b, false, false))
 }

@@ -13,7 +13,8 @@ var waitAdvice = map[state.WaitClass]Advice{
 // ForSplit returns the advice for a slow statement, by where its time goes.
 func ForSplit(t state.TimeSplit) Advice {
 	waited := t
-	waited.CPU, waited.Unattributed = 0, 0
+	waited.CPU = 0
+	waited.Unattributed = 0
 	switch mostlyWaits := 2*waited.Total() > t.Total(); {
 	case mostlyWaits && waited.Largest() == state.WaitDisk && t.DiskReadBytes > 0:
 		return checkReads

@@ -59,7 +59,12 @@ var wireTemplates = map[state.Wire]map[string]string{
 }
 
 // The kinds of locks.
-const anyLock, rowLock, tableLock, advisoryLock = "", "row", "table", "advisory"
+const (
+	anyLock      = ""
+	rowLock      = "row"
+	tableLock    = "table"
+	advisoryLock = "advisory"
+)
 
 // mysqlLocks avoids sys.schema_table_lock_waits, which omits global read locks and lists waiters as blockers.
 var mysqlLocks = map[string]string{

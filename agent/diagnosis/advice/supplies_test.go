@@ -17,6 +17,7 @@ func TestAdviceForShortages(t *testing.T) {
 	for kind := state.SupplySpace; kind <= state.SupplyMultixactIDs; kind++ {
 		assert.NotEmpty(t, next(state.TiDB, kind, nil), kind)
 	}
+
 	slot := &state.Holder{Of: state.HeldLog, Kind: state.HolderSlot}
 	assert.Regexp(t, "pg_replication_slots.*expand the volume", next(state.PostgreSQL, state.SupplySpace, slot))
 	assert.NotRegexp(t, "catch up.*catch up", next(state.PostgreSQL, state.SupplySlotLog, slot))

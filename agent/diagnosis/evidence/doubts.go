@@ -27,6 +27,7 @@ func unmeasured(engine state.Engine, s *period.Step) state.Verdict {
 	if countsMemberErrors(engine, s) {
 		unread.Compressed = 0
 	}
+
 	switch doubt := threshold.DoubtShare.Value(); {
 	case !s.Statements:
 		return noStatements(s)
@@ -70,6 +71,7 @@ func (l *Log) delays(s *period.Step) (v state.Verdict) {
 	if period.CallRate(s) < threshold.ServingRate.Value() {
 		return v
 	}
+
 	check := func(what string, latencies *series, took time.Duration) {
 		usual, _ := latencies.quartiles()
 		if usual > 0 && took.Seconds() > threshold.ToleratedFactor.Value()*usual+threshold.ToleratedDelay.Value() {
@@ -82,6 +84,7 @@ func (l *Log) delays(s *period.Step) (v state.Verdict) {
 		others := max(0, a.TransactionTime-s.OldestTransaction) // the longest can be a batch job
 		check("mean transaction", &l.transactions, others/time.Duration(a.Transactions))
 	}
+
 	check("median statement", &l.medians, s.P50)
 	// Only digests tell a new report from usual statements that have become slow.
 	if slices.ContainsFunc(s.Digests, func(d trend.DigestSummary) bool { return !state.IsSpecialDigest(d.ID) }) {

@@ -40,7 +40,8 @@ func (l *Log) Add(engine state.Engine, s *period.Step) {
 	if s.Length <= 0 {
 		return
 	}
-	l.first, l.end = cmp.Or(l.first, s.Start), s.End()
+	l.first = cmp.Or(l.first, s.Start)
+	l.end = s.End()
 	if s.Total.Calls > s.Total.Errors {
 		l.served = l.end
 	}

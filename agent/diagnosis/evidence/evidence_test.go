@@ -24,19 +24,28 @@ func extend(h *trendbook.History, length time.Duration, edit func(*step)) (end t
 	if n := len(h.Points); n > 0 {
 		end = h.Points[n-1].End()
 	}
+
 	for range length / trend.Step {
 		s := step{Start: end, Length: trend.Step, Statements: true, P50: time.Millisecond}
-		s.Total.Calls, s.Total.Busy, s.Activity.Segments = 1000, time.Second, 1000
-		s.Connections, s.Replication.Answers = 9, true
+		s.Total.Calls = 1000
+		s.Total.Busy = time.Second
+		s.Activity.Segments = 1000
+		s.Connections = 9
+		s.Replication.Answers = true
 		edit(&s)
-		h.Points, end = append(h.Points, s), s.End()
+		h.Points = append(h.Points, s)
+		end = s.End()
 	}
 	return end
 }
 
 func calm(*step) {}
 
-func silence(s *step) { s.Total, s.Activity, s.P50 = trend.Counts{}, trend.Activity{}, 0 }
+func silence(s *step) {
+	s.Total = trend.Counts{}
+	s.Activity = trend.Activity{}
+	s.P50 = 0
+}
 
 func left(s *step) {
 	silence(s)
@@ -45,7 +54,10 @@ func left(s *step) {
 
 func unread(s *step) { s.Unread.Encrypted = s.Total.Calls }
 
-func stuck(s *step) { s.InFlight, s.OldestAtWork = 1, time.Minute }
+func stuck(s *step) {
+	s.InFlight = 1
+	s.OldestAtWork = time.Minute
+}
 
 func both(a, b func(*step)) func(*step) {
 	return func(s *step) {
@@ -81,17 +93,25 @@ func TestBasis(t *testing.T) {
 		"idle without a login":   {2 * time.Minute, both(left, noLogin), "no-traffic"},
 		"only a stuck statement": {trend.Step, both(left, stuck), "unfinished"},
 		"stuck beside the probe": {trend.Step, both(both(left, stuck), func(s *step) { s.Total.Calls = 4 }), "unfinished"},
-		"a leader election":      {trend.Step, both(both(left, stuck), func(s *step) { s.Sessions.Advisory = []string{"a"} }), "clients-left"},
+		"a leader election": {
+			trend.Step, both(both(left, stuck), func(s *step) { s.Sessions.Advisory = []string{"a"} }), "clients-left",
+		},
 		"unread TLS":             {trend.Step, unread, "unread"},
 		"the server counts none": {trend.Step, both(unread, func(s *step) { s.Reported.Known = true }), "served"},
-		"the server counts some": {trend.Step, both(unread, func(s *step) { s.Reported = trend.ReportedErrors{Known: true, Count: 99} }), "failures"},
-		"unseen bytes":           {trend.Step, func(s *step) { s.SeenBytes, s.SocketBytes = 8e5, 1e6 }, "unseen"},
-		"packet loss":            {trend.Step, func(s *step) { s.Activity.Retransmissions = 100 }, "network"},
-		"delay":                  {trend.Step, func(s *step) { s.Activity.RoundTrip = time.Second }, "network"},
-		"slow statements":        {trend.Step, func(s *step) { s.P50 = time.Second }, "slower"},
-		"an unprobed replica":    {trend.Step, func(s *step) { s.Replication.SeemsReplica = true }, "no-replication"},
+		"the server counts some": {
+			trend.Step, both(unread, func(s *step) { s.Reported = trend.ReportedErrors{Known: true, Count: 99} }), "failures",
+		},
+		"unseen bytes": {trend.Step, func(s *step) {
+			s.SeenBytes = 8e5
+			s.SocketBytes = 1e6
+		}, "unseen"},
+		"packet loss":         {trend.Step, func(s *step) { s.Activity.Retransmissions = 100 }, "network"},
+		"delay":               {trend.Step, func(s *step) { s.Activity.RoundTrip = time.Second }, "network"},
+		"slow statements":     {trend.Step, func(s *step) { s.P50 = time.Second }, "slower"},
+		"an unprobed replica": {trend.Step, func(s *step) { s.Replication.SeemsReplica = true }, "no-replication"},
 		"duplicate keys": {trend.Step, func(s *step) {
-			s.Total.Errors, s.Codes = 300, []trend.Code{{Code: "1062", Count: 300}}
+			s.Total.Errors = 300
+			s.Codes = []trend.Code{{Code: "1062", Count: 300}}
 		}, "served"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -109,11 +129,15 @@ func TestBasis(t *testing.T) {
 
 func TestFailuresOfAQuietServer(t *testing.T) {
 	calls := func(all, failed uint64) func(*step) {
-		return func(s *step) { s.Total.Calls, s.Total.Errors = all, failed }
+		return func(s *step) {
+			s.Total.Calls = all
+			s.Total.Errors = failed
+		}
 	}
 	refused := func(n uint64, client string) func(*step) {
 		return func(s *step) {
-			s.Activity.FailedLogins, s.Activity.Connections.Known = n, true
+			s.Activity.FailedLogins = n
+			s.Activity.Connections.Known = true
 			if client != "" {
 				s.Activity.Connections.Refused = n
 				s.Sessions.Ended = []state.ClientOutcome{{Client: client, Outcome: state.Outcome{Result: state.ResultRefused}, Count: n}}

@@ -34,14 +34,17 @@ type failures struct {
 
 // add takes the next step.
 func (f *failures) add(engine state.Engine, s *period.Step) state.Verdict {
-	doubt, seconds := threshold.DoubtShare.Value(), s.Length.Seconds()
+	doubt := threshold.DoubtShare.Value()
+	seconds := s.Length.Seconds()
 	now := attemptsOf(engine, s)
 	if share := period.Share(now.failed, now.all); share >= doubt && now.failed >= threshold.RefusedRate.Value()*seconds {
 		// The next reading of the server's counters, or the next sample of TLS, can be several steps away.
-		f.latest, f.until = failing(share), s.End().Add(trend.MaxGap)
+		f.latest = failing(share)
+		f.until = s.End().Add(trend.MaxGap)
 		f.quiet = nil
 		return f.latest
 	}
+
 	if s.ErrorsUnknown() && s.End().Before(f.until) {
 		return f.latest
 	}
@@ -49,6 +52,7 @@ func (f *failures) add(engine state.Engine, s *period.Step) state.Verdict {
 		f.quiet = nil
 		return state.Verdict{}
 	}
+
 	f.quiet = append(f.quiet[max(0, len(f.quiet)+1-quietSteps):], now)
 	var sum attempts
 	for _, a := range f.quiet {

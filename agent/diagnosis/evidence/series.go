@@ -3,7 +3,10 @@ package evidence
 import "slices"
 
 // keptSteps is the length of a baseline, and minSteps its minimum.
-const keptSteps, minSteps = 30, 3
+const (
+	keptSteps = 30
+	minSteps  = 3
+)
 
 // series has the latest values of a figure, as a ring.
 type series struct {

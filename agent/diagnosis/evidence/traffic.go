@@ -44,16 +44,19 @@ func (t *traffic) change(s *period.Step) state.Verdict {
 	if !s.Statements {
 		return state.Verdict{}
 	}
+
 	now := level{
 		calls: period.CallRate(s), connections: float64(s.Connections), segments: s.Rate(uint64(max(0, s.Activity.Segments))),
 	}
 	if t.since.IsZero() || now.calls >= t.usual.floor || s.End().Sub(t.since) > t.patience(now) {
-		t.since, t.usual = time.Time{}, t.baseline(s)
+		t.usual = t.baseline(s)
+		t.since = time.Time{}
 		// A coarse step is not comparable with the variation of fine ones.
 		if now.calls < t.usual.floor && (s.Length <= trend.MaxGap || t.silent(now)) {
 			t.since = s.Start
 		}
 	}
+
 	t.learn(now)
 	t.left = !t.since.IsZero() && t.clientsLeft(now)
 	if t.since.IsZero() || t.left {
@@ -71,7 +74,8 @@ func (t *traffic) learn(now level) {
 		t.connections.add(t.previous.connections)
 		t.segments.add(t.previous.segments)
 	}
-	t.previous, t.started = now, true
+	t.previous = now
+	t.started = true
 }
 
 func (t *traffic) baseline(s *period.Step) (usual level) {

@@ -11,7 +11,10 @@ import (
 )
 
 func TestThrottledBurstsOnAnIdleServerAreANotice(t *testing.T) {
-	const used, throttled = 300 * time.Millisecond, 900 * time.Millisecond
+	const (
+		used      = 300 * time.Millisecond
+		throttled = 900 * time.Millisecond
+	)
 	for name, c := range map[string]struct {
 		change func(*trend.Summary)
 		want   Severity
@@ -24,8 +27,12 @@ func TestThrottledBurstsOnAnIdleServerAreANotice(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := history(6, func(p *trend.Summary) {
-				p.Total, p.Digests, p.Gauges, p.P99 = trend.Counts{}, nil, trend.Gauges{}, 0
-				p.CPU.Total, p.Waits[trend.Throttled].Total = used, throttled
+				p.Total = trend.Counts{}
+				p.Digests = nil
+				p.Gauges = trend.Gauges{}
+				p.P99 = 0
+				p.CPU.Total = used
+				p.Waits[trend.Throttled].Total = throttled
 				c.change(p)
 			})
 			h.Points = h.Points[len(h.Points)-6:]

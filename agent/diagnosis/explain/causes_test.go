@@ -26,8 +26,11 @@ func calm(last int, changes ...func(*trend.Summary)) trendbook.History {
 	h.Texts[another] = "the new statement"
 	for i := range h.Points {
 		p := &h.Points[i]
-		p.Total, p.Digests, p.CPU.Total = trend.Counts{}, nil, 2*seconds
-		p.Activity.Transactions, p.Activity.TransactionTime = 1000, 3*seconds
+		p.Total = trend.Counts{}
+		p.Digests = nil
+		p.CPU.Total = 2 * seconds
+		p.Activity.Transactions = 1000
+		p.Activity.TransactionTime = 3 * seconds
 		spend(p, orders, 1000, state.TimeSplit{CPU: seconds})
 		spend(p, commit, 1000, state.TimeSplit{CPU: seconds / 10, Disk: seconds / 5})
 		p.Digest(commit).Operation = period.TransactionControl
@@ -64,19 +67,25 @@ func reporting(wait string) func(*trend.Summary) {
 
 func failing(code string, n uint64) func(*trend.Summary) {
 	return func(p *trend.Summary) {
-		p.Total.Errors, p.Digests[0].Errors, p.Codes = p.Total.Errors+n, n, append(p.Codes, trend.Code{Code: code, Count: n})
+		p.Total.Errors = p.Total.Errors + n
+		p.Digests[0].Errors = n
+		p.Codes = append(p.Codes, trend.Code{Code: code, Count: n})
 	}
 }
 
 func refusing(code string) func(*trend.Summary) {
 	return func(p *trend.Summary) {
-		p.Activity.Logins, p.Activity.FailedLogins, p.Codes = 20, 20, []trend.Code{{Code: code, Count: 20}}
+		p.Activity.Logins = 20
+		p.Activity.FailedLogins = 20
+		p.Codes = []trend.Code{{Code: code, Count: 20}}
 	}
 }
 
 func looping(transactions uint64) func(*trend.Summary) {
 	return func(p *trend.Summary) {
-		p.Templates = []state.Template{{Calls: transactions, Steps: []state.TemplateStep{{Digest: another, Calls: 50 * transactions, Idle: step}}}}
+		p.Templates = []state.Template{
+			{Calls: transactions, Steps: []state.TemplateStep{{Digest: another, Calls: 50 * transactions, Idle: step}}},
+		}
 		p.Activity.TransactionTime *= 4
 	}
 }
@@ -86,7 +95,9 @@ func waiting(id, wait, application string) func(*trend.Summary) {
 	return func(p *trend.Summary) {
 		spend(p, id, 0, state.TimeSplit{})
 		d := p.Digest(id)
-		d.Unfinished, d.Load, d.Operation = 2*step, new(d.Time.Plus(state.TimeSplit{Asleep: 2 * step})), "select"
+		d.Unfinished = 2 * step
+		d.Load = new(d.Time.Plus(state.TimeSplit{Asleep: 2 * step}))
+		d.Operation = "select"
 		p.Total.Unfinished += d.Unfinished
 		if p.Sessions.Blocking == nil {
 			p.Sessions.Blocking = &state.Blocking{Time: p.End(), Longest: time.Minute}
@@ -94,7 +105,9 @@ func waiting(id, wait, application string) func(*trend.Summary) {
 		b := p.Sessions.Blocking
 		b.Chain = append(b.Chain, state.ChainLink{Session: state.Session{State: state.SessionIdle, Application: application}})
 		for range 2 {
-			b.Waiting, b.Chain = b.Waiting+1, append(b.Chain, state.ChainLink{Depth: 1, Session: state.Session{State: state.SessionRunning, Digest: id, Wait: wait, Age: time.Minute}})
+			b.Waiting = b.Waiting + 1
+			b.Chain = append(b.Chain,
+				state.ChainLink{Depth: 1, Session: state.Session{State: state.SessionRunning, Digest: id, Wait: wait, Age: time.Minute}})
 
 			p.Running = append(p.Running, state.RunningStatement{Digest: id, Age: time.Minute})
 			if wait == "Lock:advisory" {
@@ -112,20 +125,30 @@ var (
 	newReport      = spending(another, 5, state.TimeSplit{CPU: 8 * seconds})
 	sleeping       = spending(orders, 0, state.TimeSplit{Asleep: 20 * seconds})
 	election       = waiting(another, "Lock:advisory", "scheduler")
-	retransmitting = func(p *trend.Summary) { p.Activity.Retransmissions, p.Activity.TransactionTime = 100, 2*step }
+	retransmitting = func(p *trend.Summary) {
+		p.Activity.Retransmissions = 100
+		p.Activity.TransactionTime = 2 * step
+	}
 )
 
 func TestAnIncidentIsOneFindingWithItsCause(t *testing.T) {
-	idle := func(p *trend.Summary) { p.Total.Idle, p.Digests[0].Idle = 100*seconds, 99*seconds }
+	idle := func(p *trend.Summary) {
+		p.Total.Idle = 100 * seconds
+		p.Digests[0].Idle = 99 * seconds
+	}
 	for name, c := range map[string]struct {
 		history    trendbook.History
 		kind, says string
 	}{
-		"a report at the limit": {calm(6, newReport, atLimit, sentBy(another, "bi", 9)), KindHeavy, `new statement.*"bi".*effect: throttled`},
+		"a report at the limit": {
+			calm(6, newReport, atLimit, sentBy(another, "bi", 9)), KindHeavy, `new statement.*"bi".*effect: throttled`,
+		},
 		"a report that has not finished": {calm(6, atLimit, func(p *trend.Summary) {
 			load := state.TimeSplit{CPU: step}
 			p.Digests = append(p.Digests, trend.DigestSummary{ID: another, Counts: trend.Counts{Unfinished: step}, Load: &load})
-			p.Total.Unfinished, p.LoadSplit, p.CPU.Total = step, p.Total.Time.Plus(load), p.CPU.Total+step
+			p.Total.Unfinished = step
+			p.LoadSplit = p.Total.Time.Plus(load)
+			p.CPU.Total = p.CPU.Total + step
 			p.Running = []state.RunningStatement{{Digest: another, Age: time.Minute}}
 		}), KindHeavy, "no call has finished"},
 		"more calls at the limit": {
@@ -138,15 +161,20 @@ func TestAnIncidentIsOneFindingWithItsCause(t *testing.T) {
 			}
 		}), KindHeavy, "10x more expensive.*after a schema change.*drop index i"},
 		"a frozen server": {calm(6, func(p *trend.Summary) {
-			p.Total, p.Digests, p.Replication.ProbeFailing = trend.Counts{}, nil, true
+			p.Total = trend.Counts{}
+			p.Digests = nil
+			p.Replication.ProbeFailing = true
 		}), KindSilent, "200/s"},
 		"a lock while a thread spins": {calm(6, waiting(orders, "", "console"), func(p *trend.Summary) {
-			p.CPU.Total, p.Waits[trend.RunQueue].Total, p.LoadSplit = step, step, p.Total.Time.Plus(state.TimeSplit{Asleep: 2 * step})
+			p.CPU.Total = step
+			p.Waits[trend.RunQueue].Total = step
+			p.LoadSplit = p.Total.Time.Plus(state.TimeSplit{Asleep: 2 * step})
 		}), KindLock, "console"},
 		"an outage that is older than the agent": {calm(120, failing("53100", 1000)), KindErrors, "disk full"},
 		"one broken statement": {calm(6, func(p *trend.Summary) {
 			spend(p, another, 15, state.TimeSplit{})
-			p.Total.Errors, p.Digest(another).Errors = 15, 15
+			p.Total.Errors = 15
+			p.Digest(another).Errors = 15
 		}), KindErrors, "the new statement"},
 		"a group commit": {calm(6, sleeping, reporting("waiting for handler commit")), KindCommit, "Do not end"},
 		"an advisory lock that was too fast to be listed": {
@@ -160,13 +188,18 @@ func TestAnIncidentIsOneFindingWithItsCause(t *testing.T) {
 				p.Digests[0].Calls = 100
 			}
 		}), KindHeavy, "more expensive"},
-		"a lower limit":         {calm(6, atLimit), KindThrottled, "2 more sessions are waiting than usual, and this cause explains all of that"},
+		"a lower limit": {
+			calm(6, atLimit), KindThrottled, "2 more sessions are waiting than usual, and this cause explains all of that",
+		},
 		"a vacuum at the limit": {calm(6, atLimit, func(p *trend.Summary) { p.CPU.Total += step }), KindBackground, "1 core more"},
 		"a scan that saturates the disk": {
-			calm(6, spending(another, 5, state.TimeSplit{Disk: step, DiskReadBytes: 1 << 30}), spending(commit, 0, state.TimeSplit{Disk: step})),
+			calm(6, spending(another, 5, state.TimeSplit{Disk: step, DiskReadBytes: 1 << 30}),
+				spending(commit, 0, state.TimeSplit{Disk: step})),
 			KindHeavy, "disk busy",
 		},
-		"a loop":             {calm(6, looping(1000), spending(another, 50000, state.TimeSplit{CPU: 5 * seconds}), atLimit), KindLoop, "50 times"},
+		"a loop": {
+			calm(6, looping(1000), spending(another, 50000, state.TimeSplit{CPU: 5 * seconds}), atLimit), KindLoop, "50 times",
+		},
 		"a slow application": {calm(6, idle, sleeping), KindIdle, "100 ms.*FROM orders"},
 		"packet loss":        {calm(6, retransmitting, idle, sleeping), KindNetwork, "10 TCP retransmissions"},
 		"packet loss that is read every 40 seconds": {calm(9, func(p *trend.Summary) {
@@ -176,22 +209,35 @@ func TestAnIncidentIsOneFindingWithItsCause(t *testing.T) {
 			}
 		}), KindNetwork, "retransmissions"},
 		"a stalled standby with TLS clients": {calm(6, reporting("IPC:SyncRep"), func(p *trend.Summary) {
-			p.Total, p.Digests, p.InFlight, p.OldestInFlight = trend.Counts{}, nil, 2, time.Minute
+			p.Total = trend.Counts{}
+			p.Digests = nil
+			p.InFlight = 2
+			p.OldestInFlight = time.Minute
 			p.Running = []state.RunningStatement{{Digest: "tls", Age: time.Minute}, {Digest: "tls", Age: time.Minute}}
 			p.LoadSplit = state.TimeSplit{CPU: time.Millisecond}
 		}), KindCommit, "for a synchronous standby"},
 		"a slow standby":               {calm(6, sleeping, reporting("IPC:SyncRep")), KindCommit, "for a synchronous standby.*Do not end"},
 		"slow commits without a login": {calm(6, spending(commit, 0, state.TimeSplit{Asleep: 2 * step})), KindCommit, "probably"},
 		"a latch":                      {calm(6, sleeping, reporting("LWLock:LockManager")), KindServerWait, "LockManager"},
-		"timeouts behind a lock":       {calm(6, sleeping, reporting("Lock:tuple"), failing("55P03", 99)), KindLock, "row locks.*lock not available"},
-		"a few deadlocks":              {calm(6, sleeping, failing("40P01", 3)), KindDeadlock, "same order"},
-		"a read-only server":           {calm(6, failing("25P02", 300), failing("25006", 100)), KindErrors, "most of them 25006.*primary"},
-		"a connection leak":            {calm(6, refusing("53300"), sentBy(state.SentConnection, "leaky", 90)), KindRefused, `held by.*"leaky"`},
-		"a rotated password":           {calm(6, refusing("28P01"), sentBy(state.SentRefusedLogin, "old", 20)), KindRefused, `password.*"old"`},
+		"timeouts behind a lock": {
+			calm(6, sleeping, reporting("Lock:tuple"), failing("55P03", 99)), KindLock, "row locks.*lock not available",
+		},
+		"a few deadlocks":    {calm(6, sleeping, failing("40P01", 3)), KindDeadlock, "same order"},
+		"a read-only server": {calm(6, failing("25P02", 300), failing("25006", 100)), KindErrors, "most of them 25006.*primary"},
+		"a connection leak": {
+			calm(6, refusing("53300"), sentBy(state.SentConnection, "leaky", 90)), KindRefused, `held by.*"leaky"`,
+		},
+		"a rotated password": {
+			calm(6, refusing("28P01"), sentBy(state.SentRefusedLogin, "old", 20)), KindRefused, `password.*"old"`,
+		},
 		"a lost pool": {calm(6, atLimit, func(p *trend.Summary) {
-			p.Activity.Logins, p.Activity.LoginTime, p.CPU.Total = 1000, 2*step, step
+			p.Activity.Logins = 1000
+			p.Activity.LoginTime = 2 * step
+			p.CPU.Total = step
 		}), KindLoginStorm, "to 100/s"},
-		"a lock beside an election":             {calm(6, election, waiting(orders, "Lock:tuple", "payroll")), KindLock, `^2 statements[^>]*"payroll"`},
+		"a lock beside an election": {
+			calm(6, election, waiting(orders, "Lock:tuple", "payroll")), KindLock, `^2 statements[^>]*"payroll"`,
+		},
 		"an advisory lock that is usually free": {calm(6, waiting(orders, "Lock:advisory", "payroll")), KindLock, "payroll"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -208,8 +254,10 @@ func TestAnIncidentIsOneFindingWithItsCause(t *testing.T) {
 func TestNoWarningWithoutHarm(t *testing.T) {
 	woken := calm(12, newReport, retransmitting)
 	for i := range woken.Points[:108] {
-		woken.Points[i].Total, woken.Points[i].Digests = trend.Counts{}, nil
+		woken.Points[i].Total = trend.Counts{}
+		woken.Points[i].Digests = nil
 	}
+
 	periodic := calm(6, newReport)
 	newReport(&periodic.Points[10])
 	for name, h := range map[string]trendbook.History{
@@ -217,16 +265,20 @@ func TestNoWarningWithoutHarm(t *testing.T) {
 		"retransmissions to a dead peer":  calm(6, func(p *trend.Summary) { p.Activity.Retransmissions = 100 }),
 		"the usual load after a pause":    woken,
 		"more calls":                      calm(6, spending(orders, 9000, state.TimeSplit{CPU: 9 * seconds})),
-		"throttled background work":       calm(6, func(p *trend.Summary) { p.CPU.Total, p.Waits[trend.Throttled].Total = step, step }),
-		"a disk that is always slow":      calm(120, spending(commit, 0, state.TimeSplit{Disk: step}), func(p *trend.Summary) { p.Fsync.Sum = step }),
-		"a distant standby":               calm(120, sleeping, reporting("IPC:SyncRep")),
-		"a new election":                  calm(6, election),
-		"an election by a row lock":       calm(120, waiting(another, "Lock:tuple", "broker")),
-		"a larger pipelined batch":        calm(6, looping(1000), func(p *trend.Summary) { p.Templates[0].Steps[0].Idle = 0 }),
-		"a batch job":                     calm(6, looping(10)),
-		"a lossy link":                    calm(120, retransmitting),
-		"a scanner":                       calm(120, refusing("28P01")),
-		"one deadlock":                    calm(1, failing("40P01", 1)),
+		"throttled background work": calm(6, func(p *trend.Summary) {
+			p.CPU.Total = step
+			p.Waits[trend.Throttled].Total = step
+		}),
+		"a disk that is always slow": calm(120, spending(commit, 0, state.TimeSplit{Disk: step}),
+			func(p *trend.Summary) { p.Fsync.Sum = step }),
+		"a distant standby":         calm(120, sleeping, reporting("IPC:SyncRep")),
+		"a new election":            calm(6, election),
+		"an election by a row lock": calm(120, waiting(another, "Lock:tuple", "broker")),
+		"a larger pipelined batch":  calm(6, looping(1000), func(p *trend.Summary) { p.Templates[0].Steps[0].Idle = 0 }),
+		"a batch job":               calm(6, looping(10)),
+		"a lossy link":              calm(120, retransmitting),
+		"a scanner":                 calm(120, refusing("28P01")),
+		"one deadlock":              calm(1, failing("40P01", 1)),
 	} {
 		require.Empty(t, warnings(h), name)
 	}
@@ -238,11 +290,15 @@ func TestTwoCausesAreTwoFindings(t *testing.T) {
 }
 
 func TestALockDoesNotHideAStatementThatLostItsIndex(t *testing.T) {
-	const calls, usual = 150, 60 * time.Millisecond
+	const (
+		calls = 150
+		usual = 60 * time.Millisecond
+	)
 	lookups := spending(another, calls, state.TimeSplit{CPU: usual})
 	lock := waiting(commit, "Lock:tuple", "payroll")
 	crowd := spending(commit, 0, state.TimeSplit{Asleep: 30 * step})
-	both, onlyLock := []string{KindLock, KindHeavy}, []string{KindLock}
+	both := []string{KindLock, KindHeavy}
+	onlyLock := []string{KindLock}
 	for name, c := range map[string]struct {
 		added state.TimeSplit
 		want  []string
@@ -263,10 +319,15 @@ func TestALockDoesNotHideAStatementThatLostItsIndex(t *testing.T) {
 }
 
 func TestABusyNodeDoesNotHideAStatementThatLostItsIndex(t *testing.T) {
-	const calls, usual = 40, 8 * time.Millisecond
+	const (
+		calls = 40
+		usual = 8 * time.Millisecond
+	)
 
 	lookups := func(p *trend.Summary) {
-		p.Total, p.Digests, p.CPU.Total = trend.Counts{}, nil, 0
+		p.Total = trend.Counts{}
+		p.Digests = nil
+		p.CPU.Total = 0
 
 		for _, id := range []string{orders, another} {
 			spending(id, calls, state.TimeSplit{CPU: usual, RunQueue: usual / 2})(p)
@@ -308,7 +369,8 @@ func TestEarlierContentionDoesNotHideTheCause(t *testing.T) {
 				wait := state.TimeSplit{RunQueue: 5 * seconds}
 				if now.Sub(p.Start) <= 5*step {
 					work(p)
-					wait.RunQueue, p.Waits[trend.Throttled].Total = 200*seconds, p.CPU.Total/2
+					wait.RunQueue = 200 * seconds
+					p.Waits[trend.Throttled].Total = p.CPU.Total / 2
 				}
 				spend(p, orders, 0, wait)
 				spend(p, commit, 0, wait)

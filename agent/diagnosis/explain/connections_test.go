@@ -9,7 +9,8 @@ import (
 func ending(n uint64, result state.ConnectionResult, by state.ConnectionEnder, code string) change {
 	return func(p *trend.Summary) {
 		c := &p.Activity.Connections
-		c.Known, c.Accepted = true, c.Accepted+n
+		c.Known = true
+		c.Accepted = c.Accepted + n
 		*map[state.ConnectionResult]*uint64{
 			state.ResultClosed: &c.Closed, state.ResultUnused: &c.Unused, state.ResultTLSFailed: &c.TLSFailed,
 			state.ResultDropped: &c.Dropped, state.ResultIdleClosed: &c.IdleClosed, state.ResultInterrupted: &c.Interrupted,
@@ -21,8 +22,12 @@ func ending(n uint64, result state.ConnectionResult, by state.ConnectionEnder, c
 }
 
 func connectionFailures() []situation {
-	const client, server = state.EndedByClient, state.EndedByServer
-	distrust, checks := ending(70, state.ResultTLSFailed, client, ""), ending(30, state.ResultUnused, client, "")
+	const (
+		client = state.EndedByClient
+		server = state.EndedByServer
+	)
+	distrust := ending(70, state.ResultTLSFailed, client, "")
+	checks := ending(30, state.ResultUnused, client, "")
 	timeouts := ending(300, state.ResultIdleClosed, server, "4031")
 	reconnects := func(p *trend.Summary) { p.Activity.Logins = 300 }
 	noneReturns := func(p *trend.Summary) { p.Activity.Connections.Accepted = 0 }

@@ -34,8 +34,11 @@ func TestALockIsNamedOnlyIfTheDiskIsExcluded(t *testing.T) {
 		"held lock during a checkpoint": {5 * s, 9 * s, 0, state.TimeSplit{}, true},
 	} {
 		p := page(history(6, func(p *trend.Summary) {
-			p.Fsync, p.Block, p.InFlight = fast(c.fsync), fast(c.block), 8
-			p.Total, p.Digests = trend.Counts{}, nil
+			p.Fsync = fast(c.fsync)
+			p.Block = fast(c.block)
+			p.InFlight = 8
+			p.Total = trend.Counts{}
+			p.Digests = nil
 			spend(p, orders, c.calls, c.time)
 			if c.calls == 0 {
 				standStill(p)
@@ -52,7 +55,8 @@ func TestALockIsNamedOnlyIfTheDiskIsExcluded(t *testing.T) {
 func TestMoreReadsThroughBusyIOWorkersAreNotALock(t *testing.T) {
 	h := history(0, nil)
 	for i := range h.Points {
-		p, wait := &h.Points[i], 20*time.Second
+		p := &h.Points[i]
+		wait := 20 * time.Second
 		if i >= len(h.Points)-6 {
 			wait = 50 * time.Second
 		}
@@ -66,7 +70,8 @@ func TestWritebackDoesNotHideManyBlockedStatements(t *testing.T) {
 	h := history(6, func(p *trend.Summary) {
 		standStill(p)
 		p.Block = trend.Quick{Known: true, Count: 35_000, Sum: 35 * time.Second}
-		p.InFlight, p.Total.Unfinished = 200, 200*p.Length
+		p.InFlight = 200
+		p.Total.Unfinished = 200 * p.Length
 		p.LoadSplit.Asleep = p.Total.Unfinished
 	})
 	require.Contains(t, kinds(page(h)), KindLock)

@@ -33,6 +33,7 @@ func (d *Departure) add(e *ledger.Entry, f *Finding) {
 	if !f.Until.IsZero() {
 		return
 	}
+
 	for _, s := range slices.Concat([]*symptom.Symptom{e.Symptom}, e.Effects) {
 		// The baseline of a problem that is as old as the first measurements has no usual steps.
 		kept := s.UsesKeptBaseline() || s.View.History.Baseline != nil && !s.Norm.Known()

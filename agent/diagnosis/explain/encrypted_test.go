@@ -20,7 +20,8 @@ func encrypted(engine state.Engine, changes ...func(*trend.Summary)) trendbook.H
 	h.Engine = string(engine)
 	for i := range h.Points {
 		p := &h.Points[i]
-		p.Unread.Encrypted, p.Reported.Known = p.Total.Calls, true
+		p.Unread.Encrypted = p.Total.Calls
+		p.Reported.Known = true
 		p.Digests = []trend.DigestSummary{{ID: state.DigestTLS, Counts: p.Total}}
 	}
 	return h
@@ -28,7 +29,9 @@ func encrypted(engine state.Engine, changes ...func(*trend.Summary)) trendbook.H
 
 func unanswered(p *trend.Summary) {
 	p.Running = slices.Repeat([]state.RunningStatement{{Digest: state.DigestTLS, Age: time.Minute}}, 4)
-	p.InFlight, p.OldestInFlight, p.OldestAtWork = 6, time.Minute, time.Minute
+	p.InFlight = 6
+	p.OldestInFlight = time.Minute
+	p.OldestAtWork = time.Minute
 }
 
 func standstill(p *trend.Summary) { p.Total = trend.Counts{} }
@@ -46,6 +49,7 @@ func TestUnreadSleepAloneIsNoWarning(t *testing.T) {
 	for i := range routine.Points {
 		countedByServer(state.CodeRollback, 1000)(&routine.Points[i])
 	}
+
 	for name, h := range map[string]trendbook.History{
 		"Redis workers":              encrypted(state.Redis, polling, busyThread, unanswered),
 		"Redis workers without jobs": encrypted(state.Redis, standstill, unanswered),
@@ -90,9 +94,11 @@ func TestErrorsLastThroughAPause(t *testing.T) {
 	for i := range h.Points {
 		if p := &h.Points[i]; i%4 > 0 {
 			p.Unread = state.Unread{Encrypted: p.Total.Calls, Paused: p.Total.Calls}
-			p.Total.Errors, p.Codes = 0, nil
+			p.Total.Errors = 0
+			p.Codes = nil
 		}
 	}
+
 	all := warnings(h)
 	require.Len(t, all, 1)
 	assert.Contains(t, all[0].Title, "about 25% of statements fail, most of them 42703")
@@ -101,10 +107,14 @@ func TestErrorsLastThroughAPause(t *testing.T) {
 
 func TestALoginStormDoesNotDependOnTheSpeedOfTheCPU(t *testing.T) {
 	for each, want := range map[time.Duration]int{8 * time.Millisecond: 1, 2 * time.Millisecond: 1, time.Millisecond / 5: 0} {
-		h := calm(6, func(p *trend.Summary) { p.Activity.Logins, p.Activity.LoginTime = 150, 150*each })
+		h := calm(6, func(p *trend.Summary) {
+			p.Activity.Logins = 150
+			p.Activity.LoginTime = 150 * each
+		})
 		for i := range h.Points {
 			p := &h.Points[i]
-			p.Total, p.Digests = trend.Counts{}, nil
+			p.Total = trend.Counts{}
+			p.Digests = nil
 			spend(p, orders, 900, state.TimeSplit{CPU: 900 * each / 20})
 		}
 		assert.Len(t, warnings(h), want, each)
@@ -129,7 +139,8 @@ func TestTheSourceOfShortHeavyStatementsInsideUnreadTLS(t *testing.T) {
 		require.Equal(t, KindHeavy, found[0].Kind)
 		return fmt.Sprint(found[0].Evidence)
 	}
-	export, client := load("application", "export"), load("client", "10.1.0.7")
+	export := load("application", "export")
+	client := load("client", "10.1.0.7")
 	const source = "of the added load, including waits: "
 	assert.Contains(t, evidence(true, export, client), "100% "+source+`application "export"`)
 	assert.Contains(t, evidence(true, load("application", state.LoadUnknown), client), source+"from 10.1.0.7")

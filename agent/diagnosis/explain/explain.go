@@ -151,7 +151,8 @@ func Explain(h trendbook.History, o Options) Page {
 	v.Identify = o.Identify
 	p.From = v.From
 	p.Findings, p.Departure = findingsOf(v, p.reader)
-	p.Checked, p.NotMeasured = wording.Checked(v), wording.NotMeasured(v, p.reader)
+	p.Checked = wording.Checked(v)
+	p.NotMeasured = wording.NotMeasured(v, p.reader)
 	p.Checked = append(p.Checked, wording.LogChecked(v.Window.ErrorLog)...)
 	p.NotMeasured = append(p.NotMeasured, wording.LogGaps(v.Window.ErrorLog)...)
 	p.Changes = changesOf(v, p.Findings)

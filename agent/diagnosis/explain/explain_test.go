@@ -28,11 +28,24 @@ func healthy(i, n int) trend.Summary {
 	s := trend.Summary{
 		Start: now.Add(-time.Duration(n-i) * step), Length: step, Statements: true,
 		Total: trend.Counts{Calls: 1000, Rows: 5000, Busy: 2 * time.Second}, P99: 9 * time.Millisecond,
-		Gauges: trend.Gauges{InFlight: 2, Connections: 20, OpenTransactions: 1, OldestInFlight: 5 * time.Millisecond, OldestTransaction: 20 * time.Millisecond},
-		Limits: trend.Limits{Known: true, CPUMillicores: 2000, MemoryBytes: 8 << 30, MemoryInUse: 4 << 30, LocalKnown: true, LocalShare: 0.99},
-		CPU:    trend.Meter{Known: true, Total: 2 * time.Second},
-		Fsync:  trend.Quick{Known: true, Count: 300, Sum: 300 * time.Millisecond, P99: 3 * time.Millisecond},
-		Block:  trend.Quick{Known: true, Count: 500, Sum: 500 * time.Millisecond, P99: 3 * time.Millisecond},
+		Gauges: trend.Gauges{
+			InFlight:          2,
+			Connections:       20,
+			OpenTransactions:  1,
+			OldestInFlight:    5 * time.Millisecond,
+			OldestTransaction: 20 * time.Millisecond,
+		},
+		Limits: trend.Limits{
+			Known:         true,
+			CPUMillicores: 2000,
+			MemoryBytes:   8 << 30,
+			MemoryInUse:   4 << 30,
+			LocalKnown:    true,
+			LocalShare:    0.99,
+		},
+		CPU:   trend.Meter{Known: true, Total: 2 * time.Second},
+		Fsync: trend.Quick{Known: true, Count: 300, Sum: 300 * time.Millisecond, P99: 3 * time.Millisecond},
+		Block: trend.Quick{Known: true, Count: 500, Sum: 500 * time.Millisecond, P99: 3 * time.Millisecond},
 		Digests: []trend.DigestSummary{
 			digest("aaaaaaaaaaaaaaaa", 600, 1200*time.Millisecond, 600*i),
 			digest("bbbbbbbbbbbbbbbb", 400, 800*time.Millisecond, 400*i),
@@ -44,6 +57,7 @@ func healthy(i, n int) trend.Summary {
 	for w := range s.Waits {
 		s.Waits[w].Known = true
 	}
+
 	s.Waits[trend.Fsync].Total = s.Fsync.Sum
 	s.Waits[trend.RunQueue].Total = 200 * time.Millisecond
 	return s
@@ -60,7 +74,12 @@ func digest(id string, calls uint64, busy time.Duration, before int) trend.Diges
 // spoilt.
 func history(last int, spoil func(*trend.Summary)) trendbook.History {
 	const n = 120
-	h := trendbook.History{ID: "shop/orders-0/pg", Name: "orders", Engine: "postgresql", Texts: map[string]string{"aaaaaaaaaaaaaaaa": "SELECT * FROM orders WHERE id = ?"}}
+	h := trendbook.History{
+		ID:     "shop/orders-0/pg",
+		Name:   "orders",
+		Engine: "postgresql",
+		Texts:  map[string]string{"aaaaaaaaaaaaaaaa": "SELECT * FROM orders WHERE id = ?"},
+	}
 	for i := range n {
 		p := healthy(i, n)
 		if i >= n-last {
@@ -126,10 +145,18 @@ var causes = []cause{
 		p.Waits[trend.Client].Total = 7 * time.Second
 	}, KindClient, nil, Warning},
 	{"clients have stopped reading", func(p *trend.Summary) {
-		p.InFlight, p.Blocked, p.OldestInFlight, p.OldestBlocked, p.OldestAtWork = 8, 6, time.Minute, time.Minute, 5*time.Millisecond
+		p.InFlight = 8
+		p.Blocked = 6
+		p.OldestInFlight = time.Minute
+		p.OldestBlocked = time.Minute
+		p.OldestAtWork = 5 * time.Millisecond
 	}, KindClient, nil, Notice},
 	{"a lock, which one that has stopped may hold", func(p *trend.Summary) {
-		p.InFlight, p.Blocked, p.OldestInFlight, p.OldestBlocked, p.OldestAtWork = 20, 1, time.Minute, time.Minute, 50*time.Second
+		p.InFlight = 20
+		p.Blocked = 1
+		p.OldestInFlight = time.Minute
+		p.OldestBlocked = time.Minute
+		p.OldestAtWork = 50 * time.Second
 		onCPU(p)
 		spend(p, orders, 0, state.TimeSplit{Asleep: 19 * step})
 	}, KindLock, []string{KindClient}, Critical},
@@ -158,11 +185,17 @@ var causes = []cause{
 	{"lock with slow statements", func(p *trend.Summary) {
 		onCPU(p)
 		spend(p, orders, 0, state.TimeSplit{Asleep: 17 * step})
-		p.InFlight, p.OpenTransactions, p.OldestTransaction, p.OldestInFlight = 18, 18, 40*time.Second, 3*time.Second
+		p.InFlight = 18
+		p.OpenTransactions = 18
+		p.OldestTransaction = 40 * time.Second
+		p.OldestInFlight = 3 * time.Second
 	}, KindLock, nil, Critical},
 	{"lock at which all stands still", func(p *trend.Summary) {
 		standStill(p)
-		p.InFlight, p.OldestInFlight, p.OldestTransaction, p.OpenTransactions = 20, 50*time.Second, 100*time.Second, 20
+		p.InFlight = 20
+		p.OldestInFlight = 50 * time.Second
+		p.OldestTransaction = 100 * time.Second
+		p.OpenTransactions = 20
 	}, KindLock, nil, Critical},
 	{"old transaction", func(p *trend.Summary) { p.OldestTransaction = time.Hour }, KindTransaction, nil, Warning},
 	{"remote memory", func(p *trend.Summary) { p.Limits.LocalShare = 0.4 }, KindRemote, nil, Warning},
@@ -200,6 +233,7 @@ func TestEachCauseComesFirstAndNothingFalseFollows(t *testing.T) {
 				for _, k := range kinds(p)[1:] {
 					require.Contains(t, append(c.then, c.first), k)
 				}
+
 				require.NotEmpty(t, f.Evidence)
 				require.NotEmpty(t, f.Next)
 				require.Zero(t, f.Until)
@@ -222,10 +256,13 @@ func TestHealthyInstanceHasNoFindingAndTheFiguresLookedAt(t *testing.T) {
 
 func TestMoreLoadIsNoTrouble(t *testing.T) {
 	p := page(history(12, func(p *trend.Summary) {
-		p.Total.Calls, p.Total.Busy, p.CPU.Total = 5000, 10*time.Second, 18*time.Second
+		p.Total.Calls = 5000
+		p.Total.Busy = 10 * time.Second
+		p.CPU.Total = 18 * time.Second
 		p.InFlight = 12
 		for i := range p.Digests {
-			p.Digests[i].Calls, p.Digests[i].Busy = p.Digests[i].Calls*5, p.Digests[i].Busy*5
+			p.Digests[i].Calls = p.Digests[i].Calls * 5
+			p.Digests[i].Busy = p.Digests[i].Busy * 5
 		}
 	}))
 	require.Equal(t, "healthy: clients are served (500 calls/s, mean 2 ms); 1 notice in the last 5m00s", p.Verdict())
@@ -248,7 +285,10 @@ func TestALockIsFoundInAShortHistory(t *testing.T) {
 
 func TestRefusedLoginsAreNotTakenForTheErrorsOfStatements(t *testing.T) {
 	title := func(codes ...trend.Code) string {
-		return page(history(6, func(p *trend.Summary) { p.Total.Errors, p.Codes = 100, codes })).Findings[0].Title
+		return page(history(6, func(p *trend.Summary) {
+			p.Total.Errors = 100
+			p.Codes = codes
+		})).Findings[0].Title
 	}
 	require.Contains(t, title(trend.Code{Code: "40001", Count: 100}), "most of them 40001")
 	require.Contains(t, title(trend.Code{Code: "28P01", Count: 500}, trend.Code{Code: "40001", Count: 100}), "most of them 40001")
@@ -256,7 +296,8 @@ func TestRefusedLoginsAreNotTakenForTheErrorsOfStatements(t *testing.T) {
 
 func TestMissingMeasurementsAreReported(t *testing.T) {
 	p := page(history(120, func(p *trend.Summary) {
-		p.Limits.LocalShare, p.Limits.LocalWithCache = 0.4, true
+		p.Limits.LocalShare = 0.4
+		p.Limits.LocalWithCache = true
 		p.Replication = trend.Replication{Role: state.RoleReplica, Bytes: 1 << 20}
 	}))
 	require.Empty(t, p.Findings)
@@ -282,6 +323,7 @@ func TestFindingsThatAreOverSaySoAndComeLater(t *testing.T) {
 	for i := 80; i < 110; i++ {
 		h.Points[i].Waits[trend.Throttled].Total = 2 * time.Second
 	}
+
 	p := page(h)
 	require.Equal(t, []string{KindRemote, KindThrottled}, kinds(p))
 	require.Equal(t, now.Add(-10*step), p.Findings[1].Until)
@@ -308,8 +350,10 @@ func TestTroubleSinceBeforeTheHistoryIsSeenByTheLifetimeMean(t *testing.T) {
 		h.Points[i].Digests[0].BeforeCalls += 5000
 		h.Points[i].Digests[0].BeforeBusy += 10 * time.Second
 		h.Points[i].Digests[0].Time.CPU = h.Points[i].Digests[0].Busy
-		h.Points[i].Start, h.Points[i].Length = now.Add(time.Duration(i-len(h.Points))*3*step), 3*step
+		h.Points[i].Start = now.Add(time.Duration(i-len(h.Points)) * 3 * step)
+		h.Points[i].Length = 3 * step
 	}
+
 	p := page(h)
 	require.Equal(t, []string{KindHeavy}, kinds(p))
 	require.Equal(t, Warning, p.Findings[0].Severity)
@@ -324,9 +368,12 @@ func TestUsualErrorsAreANotice(t *testing.T) {
 func TestWithoutIOFiguresALockIsSaidToBeLessSure(t *testing.T) {
 	h := history(12, spoilt("lock with slow statements"))
 	for i := range h.Points {
-		h.Points[i].Fsync, h.Points[i].Block = trend.Quick{}, trend.Quick{}
-		h.Points[i].Waits[trend.IO], h.Points[i].Waits[trend.Fsync] = trend.Meter{}, trend.Meter{}
+		h.Points[i].Fsync = trend.Quick{}
+		h.Points[i].Block = trend.Quick{}
+		h.Points[i].Waits[trend.IO] = trend.Meter{}
+		h.Points[i].Waits[trend.Fsync] = trend.Meter{}
 	}
+
 	p := page(h)
 	require.Equal(t, KindLock, p.Findings[0].Kind)
 	require.Contains(t, p.Findings[0].Title, "the cause is unknown")
@@ -351,7 +398,8 @@ func TestStatementsThatWereCountedAreNotLost(t *testing.T) {
 
 func TestSuggestedCommandsAreValid(t *testing.T) {
 	short := func(p *trend.Summary) {
-		p.Limits.MemoryInUse, p.OOMKills = 8<<30-1<<20, 1
+		p.Limits.MemoryInUse = 8<<30 - 1<<20
+		p.OOMKills = 1
 		p.Waits[trend.Throttled].Total = 12 * time.Second
 	}
 	next := func(o trendbook.Owner) []string {
@@ -367,11 +415,13 @@ func TestSuggestedCommandsAreValid(t *testing.T) {
 	for _, n := range next(trendbook.Owner{}) {
 		require.Contains(t, n, ": mooringctl resize shop/orders-0/pg --")
 	}
+
 	pod := trendbook.Owner{Namespace: "shop", Pod: "orders-0", Policy: "shop/orders", Kubelet: true}
 	for _, n := range next(pod) {
 		require.Contains(t, n, "kubectl mooring resize -n shop --policy orders --pods orders-0 --")
 		require.NotContains(t, n, "mooringctl resize")
 	}
+
 	pod.Policy = ""
 	for _, n := range next(pod) {
 		require.Contains(t, n, "DatabasePolicy")
@@ -421,22 +471,61 @@ func anyHistory() *rapid.Generator[trendbook.History] {
 			known := rapid.Bool()
 			p.Statements = known.Draw(t, "statements")
 			count := rapid.SampledFrom([]uint64{0, 1, 1000, 1 << 63, 1<<64 - 1})
-			p.Total = trend.Counts{Calls: count.Draw(t, "calls"), Errors: count.Draw(t, "errors"), Rows: count.Draw(t, "rows"), Busy: figure("busy")}
+			p.Total = trend.Counts{
+				Calls:  count.Draw(t, "calls"),
+				Errors: count.Draw(t, "errors"),
+				Rows:   count.Draw(t, "rows"),
+				Busy:   figure("busy"),
+			}
 			for w := range p.Waits {
 				p.Waits[w] = trend.Meter{Known: known.Draw(t, "known"), Total: figure("wait")}
 			}
+
 			p.CPU = trend.Meter{Known: known.Draw(t, "cpu known"), Total: figure("cpu")}
-			p.Fsync = trend.Quick{Known: known.Draw(t, "fsync known"), Count: count.Draw(t, "fsyncs"), Sum: figure("fsync"), P99: figure("fsync p99")}
-			p.Gauges = trend.Gauges{InFlight: rapid.Int().Draw(t, "flight"), OldestInFlight: figure("oldest"), OldestTransaction: figure("oldest tx")}
-			p.Limits = trend.Limits{Known: true, MemoryBytes: rapid.Int64().Draw(t, "limit"), MemoryInUse: rapid.Int64().Draw(t, "use"), CPUMillicores: rapid.Int64().Draw(t, "milli"), LocalKnown: true, LocalShare: rapid.Float64().Draw(t, "local")}
-			p.SeenBytes, p.SocketBytes = count.Draw(t, "seen"), count.Draw(t, "socket")
+			p.Fsync = trend.Quick{
+				Known: known.Draw(t, "fsync known"),
+				Count: count.Draw(t, "fsyncs"),
+				Sum:   figure("fsync"),
+				P99:   figure("fsync p99"),
+			}
+			p.Gauges = trend.Gauges{
+				InFlight:          rapid.Int().Draw(t, "flight"),
+				OldestInFlight:    figure("oldest"),
+				OldestTransaction: figure("oldest tx"),
+			}
+			p.Limits = trend.Limits{
+				Known:         true,
+				MemoryBytes:   rapid.Int64().Draw(t, "limit"),
+				MemoryInUse:   rapid.Int64().Draw(t, "use"),
+				CPUMillicores: rapid.Int64().Draw(t, "milli"),
+				LocalKnown:    true,
+				LocalShare:    rapid.Float64().Draw(t, "local"),
+			}
+			p.SeenBytes = count.Draw(t, "seen")
+			p.SocketBytes = count.Draw(t, "socket")
 			p.Lost = trend.Losses{Known: true, Uncounted: count.Draw(t, "uncounted"), Partial: count.Draw(t, "partial")}
-			h.Owner = trendbook.Owner{Namespace: "n", Pod: rapid.SampledFrom([]string{"", "p"}).Draw(t, "pod"), Policy: rapid.SampledFrom([]string{"", "n/p", "/"}).Draw(t, "policy"), Kubelet: known.Draw(t, "kubelet")}
-			p.OOMKills, p.Restarts = rapid.Int64Range(-1, 2).Draw(t, "oom"), rapid.IntRange(0, 1).Draw(t, "restarts")
-			p.Replication = trend.Replication{Known: known.Draw(t, "repl"), Delay: figure("delay"), Bytes: count.Draw(t, "bytes"), Stopped: known.Draw(t, "stopped")}
+			h.Owner = trendbook.Owner{
+				Namespace: "n",
+				Pod:       rapid.SampledFrom([]string{"", "p"}).Draw(t, "pod"),
+				Policy:    rapid.SampledFrom([]string{"", "n/p", "/"}).Draw(t, "policy"),
+				Kubelet:   known.Draw(t, "kubelet"),
+			}
+			p.OOMKills = rapid.Int64Range(-1, 2).Draw(t, "oom")
+			p.Restarts = rapid.IntRange(0, 1).Draw(t, "restarts")
+			p.Replication = trend.Replication{
+				Known:   known.Draw(t, "repl"),
+				Delay:   figure("delay"),
+				Bytes:   count.Draw(t, "bytes"),
+				Stopped: known.Draw(t, "stopped"),
+			}
 			for _, id := range []string{"a", "b", "tls", "other", "unsampled"} {
 				if known.Draw(t, id) {
-					p.Digests = append(p.Digests, trend.DigestSummary{ID: id, Counts: trend.Counts{Calls: count.Draw(t, "n"), Rows: count.Draw(t, "r"), Busy: figure("b")}, BeforeCalls: count.Draw(t, "before"), BeforeBusy: figure("before busy")})
+					p.Digests = append(p.Digests, trend.DigestSummary{
+						ID:          id,
+						Counts:      trend.Counts{Calls: count.Draw(t, "n"), Rows: count.Draw(t, "r"), Busy: figure("b")},
+						BeforeCalls: count.Draw(t, "before"),
+						BeforeBusy:  figure("before busy"),
+					})
 				}
 			}
 			h.Points = append(h.Points, p)

@@ -38,23 +38,30 @@ func findingsOf(v *period.View, reader advice.Reader) (all []Finding, departure 
 	for _, detect := range catalog {
 		detect(v, func(s *symptom.Symptom, t *wording.Text) {
 			s.Excused = ruled(s) == Notice
-			symptoms, texts[s] = append(symptoms, s), t
+			symptoms = append(symptoms, s)
+			texts[s] = t
 		})
 	}
+
 	for _, e := range ledger.Settle(symptoms) {
 		f := findingOf(&e)
 		f.Title, f.Evidence = wording.Finding(&e, texts)
-		f.Next, f.ChainLines = reader.Next(e.Advice), texts[e.Symptom].ChainLines
+		f.Next = reader.Next(e.Advice)
+		f.ChainLines = texts[e.Symptom].ChainLines
 		for _, effect := range e.Effects {
 			f.Severity = max(f.Severity, ruled(effect))
 		}
+
 		f.adjust(rules)
 		departure.add(&e, &f)
 		if !v.Identify {
-			f.User, f.Application, f.Blocking = "", "", nil
+			f.User = ""
+			f.Application = ""
+			f.Blocking = nil
 		}
 		all = append(all, f)
 	}
+
 	sortFindings(all)
 	departure.Returned = v.HasReturned()
 	return all, departure
@@ -101,9 +108,11 @@ func changesOf(v *period.View, findings []Finding) []state.Change {
 			}
 		}
 	}
+
 	for i := range all {
 		all[i].Detail = v.ChangeText(all[i])
 	}
+
 	slices.SortStableFunc(all, func(a, b state.Change) int { return a.Time.Compare(b.Time) })
 	return all
 }

@@ -79,6 +79,7 @@ func TestALaggingReplicaShowsItsApplier(t *testing.T) {
 		assert.Equal(t, KindReplication, all[0].Kind)
 		assert.Regexp(t, want, all[0].Title+" "+strings.Join(all[0].Evidence, " ")+" "+all[0].Next)
 	}
+
 	for _, f := range page(minute(lagging, works, scans, vacuuming)).Findings {
 		assert.NotRegexp(t, "applier|not noticeably", f.Title, "the work may be that of the vacuum")
 	}
@@ -87,7 +88,8 @@ func TestALaggingReplicaShowsItsApplier(t *testing.T) {
 
 func TestAStoppedReplicaShowsItsError(t *testing.T) {
 	f := page(on(state.MySQL, minute(func(p *trend.Summary) {
-		p.Replication.Stopped, p.Replication.StopReason = true, "the replication SQL thread is not running: error 1062"
+		p.Replication.Stopped = true
+		p.Replication.StopReason = "the replication SQL thread is not running: error 1062"
 	}))).Findings[0]
 	assert.Equal(t, "replication has stopped with error 1062 (duplicate key)", f.Title)
 	assert.Contains(t, f.Evidence[0], "SQL thread is not running")
@@ -114,6 +116,7 @@ func TestACostlierShardWithUnreadRequestsGetsAdviceAboutItsWork(t *testing.T) {
 			histories = append(histories, h)
 			copies = append(copies, ShardCopy{Shard: w.cpu.String(), Load: RecentShardLoad(engine, h.Points, end)})
 		}
+
 		p := Page{To: shardsStart.Add(ComparedSteps * trend.Step), Findings: own}
 		all := p.WithPeers(histories[0], CompareShards(copies)[0], shardsStart).Findings
 		require.Len(t, all, len(own)+1)
@@ -146,7 +149,12 @@ func TestASlowShardHasOneSeverityInVerdictsAndLists(t *testing.T) {
 		findings := func() []*agentpb.Finding {
 			return []*agentpb.Finding{
 				{Kind: KindShard, Severity: agentpb.HealthWarning, Since: timestamppb.New(now.Add(start))},
-				{Kind: KindHeavy, Severity: agentpb.HealthCritical, Since: timestamppb.New(now), Until: timestamppb.New(now.Add(time.Minute))},
+				{
+					Kind:     KindHeavy,
+					Severity: agentpb.HealthCritical,
+					Since:    timestamppb.New(now),
+					Until:    timestamppb.New(now.Add(time.Minute)),
+				},
 			}
 		}
 

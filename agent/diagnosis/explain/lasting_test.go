@@ -80,14 +80,18 @@ func TestAnAccessAfterTheEndOfAFindingIsCountedApart(t *testing.T) {
 
 func TestAGatewayIsSlowOnlyUntilItsStatementsAreFastAgain(t *testing.T) {
 	for fastSteps, want := range map[int]time.Time{1: {}, 5: now.Add(step)} {
-		h := &agentpb.HistoryReply{Workload: &agentpb.Workload{Total: &agentpb.CountedCalls{Calls: 100, Busy: durationpb.New(10 * time.Second)}}}
+		h := &agentpb.HistoryReply{
+			Workload: &agentpb.Workload{Total: &agentpb.CountedCalls{Calls: 100, Busy: durationpb.New(10 * time.Second)}},
+		}
 		for i := range 1 + fastSteps {
 			took := 10 * time.Millisecond
 			if i == 0 {
 				took = 10 * time.Second
 			}
 			h.Steps = append(h.Steps, &agentpb.HistoryStep{
-				Start: timestamppb.New(now.Add(time.Duration(i) * step)), Calls: 20, TimeSplit: &agentpb.TimeSplit{Cpu: durationpb.New(took)},
+				Start:     timestamppb.New(now.Add(time.Duration(i) * step)),
+				Calls:     20,
+				TimeSplit: &agentpb.TimeSplit{Cpu: durationpb.New(took)},
 			})
 		}
 		require.Equal(t, want, (&linked{Member: Member{History: h}}).recoveredAt())

@@ -59,32 +59,40 @@ func CompareLinkedLayers(members []Member, declared map[string][]string) *agentp
 		l.NotMeasured = append(l.NotMeasured, wording.MemberGaps(m.Name, m.History, m.unlinked, backends)...)
 		switch {
 		case m.gateway():
-			gateways, l.Gateways = append(gateways, m), append(l.Gateways, m.row())
+			gateways = append(gateways, m)
+			l.Gateways = append(l.Gateways, m.row())
 		case m.History != nil:
-			nodes, l.DataNodes = append(nodes, m), append(l.DataNodes, m.row())
+			nodes = append(nodes, m)
+			l.DataNodes = append(l.DataNodes, m.row())
 		}
 	}
+
 	// Without a gateway, the members need not be shards, so only a difference that matters is worth a comparison.
 	shards := shardsOf(nodes)
 	if lag := slowestShard(shards); lag != nil && (len(gateways) > 0 || lag.slower()) {
-		l.SlowestShard, l.Findings = lag.node.Name, lag.findings()
+		l.SlowestShard = lag.node.Name
+		l.Findings = lag.findings()
 	} else if len(gateways) == 0 {
 		return nil
 	} else if len(shards) > 1 {
 		l.NotMeasured = append(l.NotMeasured, wording.NoCommonStatements)
 	}
+
 	l.Findings = append(l.Findings, unevenNodes(nodes)...)
 	if slices.ContainsFunc(nodes, (*linked).mostlyUnread) {
 		l.NotMeasured = append(l.NotMeasured, wording.UnreadDataNodes)
 	}
+
 	// In a chain of gateways, only the first has the clients' time.
 	front := slices.DeleteFunc(slices.Clone(gateways), func(m *linked) bool {
 		return slices.ContainsFunc(gateways, func(g *linked) bool { return slices.Contains(g.backends, m) })
 	})
-	l.GatewayMean, l.DataMean = meanOf(front...), meanOf(nodes...)
+	l.GatewayMean = meanOf(front...)
+	l.DataMean = meanOf(nodes...)
 	for _, g := range gateways {
 		l.Findings = append(l.Findings, g.gatewayFindings(nodes)...)
 	}
+
 	silent := slices.ContainsFunc(members, func(m Member) bool { return m.History == nil })
 	compareStatements(l, front, nodes, !silent && !slices.ContainsFunc(gateways, (*linked).incomplete))
 	return l
@@ -133,6 +141,7 @@ func link(members []Member, declared map[string][]string) []*linked {
 			accepted[e] = append(accepted[e], m)
 		}
 	}
+
 	for _, g := range all {
 		for _, b := range g.workload().GetBackends() {
 			if !slices.ContainsFunc(b.GetEndpoints(), func(e uint64) bool { return accepted[e] != nil }) {
@@ -157,7 +166,9 @@ func (m *linked) linkDeclared(all []*linked, names []string) {
 	if len(names) == 0 || m.unlinked == 0 && len(m.backends) > 0 {
 		return
 	}
-	m.declared, m.unlinked = len(names), len(names)
+
+	m.declared = len(names)
+	m.unlinked = len(names)
 	for _, n := range all {
 		if !slices.Contains(names, n.Name) {
 			continue
@@ -186,10 +197,12 @@ func connected(all []*linked) []*linked {
 		grew = false
 		for _, m := range all {
 			if !m.Selected && slices.ContainsFunc(m.backends, func(b *linked) bool { return b.Selected }) {
-				m.Selected, grew = true, true
+				m.Selected = true
+				grew = true
 			}
 		}
 	}
+
 	for _, m := range all {
 		if m.Selected {
 			m.selectBackends()
@@ -234,7 +247,8 @@ func (m *linked) row() *agentpb.LayerMember {
 
 // gatewayFindings reports an exhausted pool, or else time that none of the gateway's backends explains.
 func (m *linked) gatewayFindings(nodes []*linked) []*agentpb.Finding {
-	own, behind := m.total(), m.slowestBackend()
+	own := m.total()
+	behind := m.slowestBackend()
 	slow := Finding{Kind: KindGateway, Severity: Warning}
 	slow.Title, slow.Evidence = wording.SlowGateway(m.Name, own.Mean(), behind)
 	for _, f := range m.History.GetFindings() {
@@ -247,6 +261,7 @@ func (m *linked) gatewayFindings(nodes []*linked) []*agentpb.Finding {
 			return []*agentpb.Finding{f}
 		}
 	}
+
 	// Means alone mislead if the backends have other clients, or get several statements for each of the gateway's.
 	// Any of the data nodes may have been a backend earlier, as before a failover.
 	var explained time.Duration
@@ -257,6 +272,7 @@ func (m *linked) gatewayFindings(nodes []*linked) []*agentpb.Finding {
 	if behind == 0 || own.Mean()-behind < threshold.GatewayExcess.Time() || !exceeds(own, explained, m.length()) {
 		return nil
 	}
+
 	slow.Evidence = append(slow.Evidence, wording.UnknownGatewayCause)
 	slow.Until = m.recoveredAt()
 	slow.advise(advice.Reader{}, advice.CheckGateway)
@@ -277,6 +293,7 @@ func (m *linked) recoveredAt() time.Time {
 			fast = append(fast, s)
 		}
 	}
+
 	if len(fast) < 2 {
 		return time.Time{}
 	}

@@ -34,6 +34,7 @@ func outlineOf(d *agentpb.CountedDigest) outline {
 	if len(tables) == 0 {
 		return outline{}
 	}
+
 	o := outline{terms: map[string]bool{}, filter: map[string]bool{}}
 	var clause string
 	for _, term := range termPattern.FindAllString(text, -1) {
@@ -49,9 +50,11 @@ func outlineOf(d *agentpb.CountedDigest) outline {
 			o.filter[term] = true
 		}
 	}
+
 	for i, table := range tables {
 		tables[i] = partNumber.ReplaceAllString(table, "")
 	}
+
 	slices.Sort(tables)
 	o.target = d.GetOperation() + " " + strings.Join(slices.Compact(tables), " ")
 	return o
@@ -62,7 +65,9 @@ func (o outline) similarity(sent outline) float64 {
 	if o.target == "" || o.target != sent.target || sharedTerms(o.filter, sent.filter) < len(o.filter) {
 		return 0
 	}
-	shared, added := sharedTerms(o.terms, sent.terms), len(sent.terms)
+
+	shared := sharedTerms(o.terms, sent.terms)
+	added := len(sent.terms)
 	if o.terms["select *"] && !sent.terms["select *"] {
 		added = 0 // the gateway has listed the columns, which can outnumber all other terms
 		for term := range sent.terms {
@@ -99,13 +104,15 @@ func sharedTerms(a, b map[string]bool) (n int) {
 // originOf returns the statement of the gateways that has become a digest of a data node. It returns nil if there
 // is none, or if two are equally likely.
 func originOf(d *agentpb.CountedDigest, all []*routed) (origin *routed) {
-	sent, best := outlineOf(d), 0.0
+	sent := outlineOf(d)
+	best := 0.0
 	for _, r := range all {
 		switch score := r.outline.similarity(sent); {
 		case r.id == d.GetId():
 			return r
 		case score > best && score >= minSimilarity:
-			origin, best = r, score
+			origin = r
+			best = score
 		case score == best:
 			origin = nil
 		}

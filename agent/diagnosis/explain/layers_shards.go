@@ -16,10 +16,12 @@ func shardsOf(nodes []*linked) []*linked {
 	var most trend.Counts
 	shards := slices.DeleteFunc(slices.Clone(nodes), (*linked).replica)
 	for _, n := range shards {
-		most.Calls, most.Busy = max(most.Calls, n.total().Calls), max(most.Busy, n.total().Busy)
+		most.Calls = max(most.Calls, n.total().Calls)
+		most.Busy = max(most.Busy, n.total().Busy)
 	}
 	return slices.DeleteFunc(shards, func(n *linked) bool {
-		c, share := n.total(), threshold.PeerRate.Value()
+		c := n.total()
+		share := threshold.PeerRate.Value()
 		return float64(c.Calls) < share*float64(most.Calls) && c.Busy.Seconds() < share*most.Busy.Seconds()
 	})
 }
@@ -43,9 +45,11 @@ func (m *linked) summary() *trend.Summary {
 		s.Unread.Compressed += step.GetUnread().GetCompressed()
 		s.Total.Time = s.Total.Time.Plus(TimeSplitOf(step.GetTimeSplit()))
 	}
+
 	for _, d := range m.workload().GetDigests() {
 		if c := countsOf(d.GetCounts()); float64(c.Timed()) >= threshold.PeerCalls.Value() {
-			c.Rows, c.Time = d.GetCounts().GetRows(), TimeSplitOf(d.GetCounts().GetTimeSplit())
+			c.Rows = d.GetCounts().GetRows()
+			c.Time = TimeSplitOf(d.GetCounts().GetTimeSplit())
 			s.Digests = append(s.Digests, trend.DigestSummary{ID: d.GetId(), Operation: d.GetOperation(), Counts: c})
 		}
 	}
@@ -63,15 +67,18 @@ type comparedNode struct {
 
 // compareNodes treats each node as a shard, and omits those that cannot be compared.
 func compareNodes(nodes []*linked) (all []comparedNode) {
-	copies, sums := make([]ShardCopy, len(nodes)), make([]*trend.Summary, len(nodes))
+	copies := make([]ShardCopy, len(nodes))
+	sums := make([]*trend.Summary, len(nodes))
 	for i, n := range nodes {
 		sums[i] = n.summary()
 		copies[i] = ShardCopy{Shard: n.Name, Presumed: true, Load: shardLoadOf(state.Engine(n.History.GetEngine()), sums[i])}
 	}
+
 	for i, c := range compareWithPeers(copies) {
 		if c != nil {
 			r := shardReport{shardDifference: differenceOf(copies[i].Load, c), name: nodes[i].Name, sum: sums[i]}
-			r.engine, r.Shard = state.Engine(nodes[i].History.GetEngine()), nodes[i].Shard
+			r.engine = state.Engine(nodes[i].History.GetEngine())
+			r.Shard = nodes[i].Shard
 			all = append(all, comparedNode{r, nodes[i]})
 		}
 	}
@@ -96,15 +103,20 @@ func (n *comparedNode) findings() []*agentpb.Finding {
 			Kind: f.GetKind(), Severity: ruleSeverities[f.GetSeverity()], Title: f.GetTitle(), Next: f.GetNext(),
 		})
 	}
+
 	n.CallShare = 0 // unevenNodes gives only a notice, which must not replace this warning
 	slow := n.slowFinding()
 	if slow == nil {
 		return nil
 	}
+
 	f := n.node.standingFinding(*slow)
 	if i := n.causeOfWait(); i >= 0 {
-		f.Since, f.SinceAtLeast, f.Until = own[i].GetSince(), own[i].GetSinceAtLeast(), own[i].GetUntil()
-		f.Advice, f.Cause = own[i].GetAdvice(), own[i].GetCause()
+		f.Since = own[i].GetSince()
+		f.SinceAtLeast = own[i].GetSinceAtLeast()
+		f.Until = own[i].GetUntil()
+		f.Advice = own[i].GetAdvice()
+		f.Cause = own[i].GetCause()
 	}
 	return []*agentpb.Finding{f}
 }

@@ -86,6 +86,7 @@ func route(gateways, nodes []*linked) []*routed {
 			if !known {
 				r.dataDigests = append(r.dataDigests, d.GetId())
 			}
+
 			r.data = r.data.plus(n, d)
 			r.byShard[n.shardName()] = r.byShard[n.shardName()].plus(n, d)
 		}
@@ -109,6 +110,7 @@ func statementsAt(gateways []*linked) []*routed {
 			r.front = r.front.plus(g, d)
 		}
 	}
+
 	return slices.SortedFunc(maps.Values(byID), func(a, b *routed) int {
 		return cmp.Or(cmp.Compare(b.front.Busy, a.front.Busy), cmp.Compare(a.id, b.id))
 	})
@@ -124,6 +126,7 @@ func compareStatements(l *agentpb.Layers, gateways, nodes []*linked, complete bo
 			hidden = hidden || r.text == ""
 			continue
 		}
+
 		s := &agentpb.LayerStatement{
 			Digest: r.id, Text: r.text, DataDigests: r.dataDigests,
 			GatewayPerSecond: r.front.perSecond, GatewayMean: r.front.mean(),
@@ -139,6 +142,7 @@ func compareStatements(l *agentpb.Layers, gateways, nodes []*linked, complete bo
 			findings = append(findings, r.gateway.standingFinding(f))
 		}
 	}
+
 	l.Findings = append(l.Findings, findings...)
 	if hidden && len(nodes) > 0 {
 		l.NotMeasured = append(l.NotMeasured, wording.NoGatewayTexts)
@@ -153,10 +157,12 @@ func (r *routed) fanOut(nodes []*linked) int {
 	if r.front.Calls < fanOutCalls || tableless {
 		return 0
 	}
+
 	reached := map[string]bool{}
 	for name := range r.byShard {
 		reached[name.database] = true
 	}
+
 	shards := map[shardName]bool{}
 	for _, n := range nodes {
 		if !reached[n.Database] || n.Shard == "" && n.replica() {

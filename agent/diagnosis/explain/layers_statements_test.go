@@ -55,7 +55,10 @@ func TestRewrittenStatementsAreMatched(t *testing.T) {
 	}
 }
 
-const pointQuery, scatterQuery = "select note from account where id = 1", "select id from account where note = 'a'"
+const (
+	pointQuery   = "select note from account where id = 1"
+	scatterQuery = "select id from account where note = 'a'"
+)
 
 // vitessLayers compares two gateways with two shards, of which the first also reads from its replica.
 func vitessLayers(change func(members []Member)) *agentpb.Layers {
@@ -90,9 +93,12 @@ func TestFanOut(t *testing.T) {
 		"a gateway does not respond": func(m []Member) { m[1].History = nil },
 		"a gateway is not timed":     func(m []Member) { m[1].History.Workload = &agentpb.Workload{} },
 		"a gateway cannot be read":   func(m []Member) { m[1].History = layerMember("g2", "vtgate", "tls", 1).History },
-		"a shard is not compared":    func(m []Member) { m[3].Name, m[2].History = "unrelated", m[4].History },
-		"copies of one shard":        func(m []Member) { m[4].Shard = "-80" },
-		"a shard is left out":        func(m []Member) { m[4].History.Workload.Digests[1].Counts.Calls = 0 },
+		"a shard is not compared": func(m []Member) {
+			m[3].Name = "unrelated"
+			m[2].History = m[4].History
+		},
+		"copies of one shard": func(m []Member) { m[4].Shard = "-80" },
+		"a shard is left out": func(m []Member) { m[4].History.Workload.Digests[1].Counts.Calls = 0 },
 	} {
 		assert.Empty(t, vitessLayers(change).Findings, name)
 	}
@@ -125,7 +131,8 @@ func TestAnErrorOfStatementsIsNoRefusedLogin(t *testing.T) {
 
 	p = diagnose(func(p *trend.Summary) {
 		failing(p)
-		p.Activity.Logins, p.Activity.FailedLogins = 1, 1
+		p.Activity.Logins = 1
+		p.Activity.FailedLogins = 1
 		p.Codes = append(p.Codes, trend.Code{Code: "1045", Count: 1})
 	})
 	require.Equal(t, []string{KindErrors}, kinds(p), "a few wrong passwords do not make it a connection limit")

@@ -17,7 +17,10 @@ func TestExhaustedPool(t *testing.T) {
 		h := history(6, func(p *trend.Summary) {
 			slower(p, 100)
 			p.OpenTransactions = idle
-			p.InFlight, p.PoolSize, p.PoolWaiting, p.Unaccepted = 20, size, waiting, unaccepted
+			p.InFlight = 20
+			p.PoolSize = size
+			p.PoolWaiting = waiting
+			p.Unaccepted = unaccepted
 		})
 		h.Engine = engine
 		return kinds(page(h))
@@ -55,7 +58,8 @@ func TestAPoolThatIsExhaustedBesideBusyOnesIsNotRuledOut(t *testing.T) {
 	require.Contains(t, page(h).Findings[0].Title, "or for a connection to them")
 
 	l := CompareLayers([]Member{layerMember("a", "postgresql", "q", 2), layerMember("pooler", "pgbouncer", "q", 200, "a")})
-	require.Contains(t, l.Findings[0].Evidence, "the cause is unknown: the gateway's pools are measured together, so one of them may be exhausted")
+	require.Contains(t, l.Findings[0].Evidence,
+		"the cause is unknown: the gateway's pools are measured together, so one of them may be exhausted")
 }
 
 // layerMember runs one digest 10 times a second. Members are linked by the first letter of their names.
@@ -100,7 +104,8 @@ Not measured: silent: its agent returned no history
 func TestSlowShardWithUnreadRequests(t *testing.T) {
 	shard := func(name string, queued time.Duration) Member {
 		m := layerMember(name, "mongodb", "unsampled", 500)
-		m.Selected, m.History.Steps = true, []*agentpb.HistoryStep{{Calls: 600, TimeSplit: &agentpb.TimeSplit{
+		m.Selected = true
+		m.History.Steps = []*agentpb.HistoryStep{{Calls: 600, TimeSplit: &agentpb.TimeSplit{
 			Cpu: durationpb.New(time.Second), RunQueue: durationpb.New(queued), Asleep: durationpb.New(5 * time.Minute),
 		}}}
 		m.History.Steps[0].Unread = &agentpb.Unread{Compressed: 600}
@@ -116,13 +121,15 @@ func TestSlowShardWithUnreadRequests(t *testing.T) {
 func TestCommitsOfAPrimaryAreNotCompared(t *testing.T) {
 	nodes := []Member{layerMember("primary", "postgresql", "commit", 50), layerMember("replica", "postgresql", "commit", 1)}
 	for i := range nodes {
-		nodes[i].Selected, nodes[i].History.Workload.Digests[0].Operation = true, "txn"
+		nodes[i].Selected = true
+		nodes[i].History.Workload.Digests[0].Operation = "txn"
 	}
 	require.Nil(t, CompareLayers(nodes))
 }
 
 func TestTimeAtTheGateway(t *testing.T) {
-	db, pooler := layerMember("a", "postgresql", "q", 22), layerMember("pooler", "pgbouncer", "q", 263, "a")
+	db := layerMember("a", "postgresql", "q", 22)
+	pooler := layerMember("pooler", "pgbouncer", "q", 263, "a")
 	require.Nil(t, CompareLayers([]Member{db}))
 	require.Equal(t, KindGateway, CompareLayers([]Member{db, pooler}).Findings[0].Kind)
 	require.Empty(t, CompareLayers([]Member{db, layerMember("pooler", "pgbouncer", "q", 263, "a", "x")}).Findings,
@@ -144,7 +151,8 @@ func TestOnlyShardsAreCompared(t *testing.T) {
 		"a labeled replica":  func(h *agentpb.HistoryReply) { h.Workload.Role = "replica" },
 		"a reported replica": func(h *agentpb.HistoryReply) { h.Roles = []*agentpb.RoleStep{{Role: "replica"}, {}} },
 		"idle": func(h *agentpb.HistoryReply) {
-			h.Workload.Total.Calls, h.Workload.Total.Busy = 60, durationpb.New(time.Millisecond)
+			h.Workload.Total.Calls = 60
+			h.Workload.Total.Busy = durationpb.New(time.Millisecond)
 		},
 		"about as fast": func(h *agentpb.HistoryReply) { h.Workload.Total.Busy = durationpb.New(25 * time.Second) },
 	} {

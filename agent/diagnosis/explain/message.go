@@ -16,13 +16,19 @@ import (
 )
 
 // These are the numbers of lines of evidence that matter more than the plans, and than the server's statistics.
-const planAfter, statisticsAfter = 2, 3
+const (
+	planAfter       = 2
+	statisticsAfter = 3
+)
 
 func readerOf(h *trendbook.History, o Options) advice.Reader {
 	return advice.Reader{Engine: state.Engine(h.Engine), ID: h.ID, Owner: h.Owner, Kubectl: o.Kubectl}
 }
 
-func (f *Finding) advise(r advice.Reader, a advice.Advice) { f.Advice, f.Next = a, r.Next(a) }
+func (f *Finding) advise(r advice.Reader, a advice.Advice) {
+	f.Advice = a
+	f.Next = r.Next(a)
+}
 
 // Reword words the advice of a stored finding for its reader. One that was stored without advice keeps its text.
 func (f *Finding) Reword(x trendbook.Identity, kubectl bool) {
@@ -52,13 +58,16 @@ func (f *Finding) Message() *agentpb.Finding {
 	if f.Cause != (Cause{}) {
 		m.Cause = &agentpb.FindingCause{Holder: f.Cause.Holder, Resource: f.Cause.Resource}
 	}
+
 	for _, line := range f.Evidence {
 		m.Evidence = append(m.Evidence, validUTF8(line))
 	}
+
 	at := min(len(f.Evidence), max(f.ChainLines, statisticsAfter))
 	for i, line := range f.Statistics {
 		m.Evidence = slices.Insert(m.Evidence, at+i, "server statistics: "+validUTF8(line))
 	}
+
 	at = min(len(f.Evidence), max(f.ChainLines, planAfter))
 	for i, line := range f.Plan {
 		m.Evidence = slices.Insert(m.Evidence, at+i, validUTF8(line))
@@ -87,7 +96,8 @@ func ChargeToSource(f *agentpb.Finding, pod string) {
 	f.Evidence = slices.Insert(f.Evidence, 0, wording.Effect(f.Title))
 	f.Title = wording.SourceDown(pod)
 	f.Cause = &agentpb.FindingCause{Holder: "source", Resource: "replication"}
-	f.Advice, f.Next = adviceMessage(a), advice.Reader{}.Next(a)
+	f.Advice = adviceMessage(a)
+	f.Next = advice.Reader{}.Next(a)
 }
 
 // validUTF8 keeps a name that a client has chosen from making protobuf reject the whole reply.

@@ -27,25 +27,31 @@ func (p Page) withNeighbors(s *state.Isolation, named bool) Page {
 	if s == nil {
 		return p
 	}
+
 	var neighbors []Finding
 	for _, n := range p.episodesOf(s.Neighbors, named) {
 		f := Finding{Kind: kindSuspect, Subject: string(n.Resource), Since: n.Since, Until: n.Until}
 		if !n.Suspected {
-			f.Kind, f.Harm, f.Cause = KindNeighbor, period.AtRisk().Exposed, Cause{"neighbor", f.Subject}
+			f.Kind = KindNeighbor
+			f.Harm = period.AtRisk().Exposed
+			f.Cause = Cause{"neighbor", f.Subject}
 		}
 		f.Severity = severityOf(f.Harm)
 		f.Title, f.Evidence = wording.Neighbor(n, named)
 		f.advise(p.reader, advice.ForNeighbor(n.Resource, named))
 		neighbors = append(neighbors, f)
 	}
+
 	p.Findings = slices.Concat(p.Findings, neighbors)
 	if neighbors != nil {
 		p.Findings = chargeNeighbors(p.Findings)
 	}
+
 	for _, c := range s.Causes {
 		if !c.Since.After(p.To) {
 			f := Finding{Kind: string(c.Kind), Severity: Notice, Since: c.Since, Subject: string(c.Resource)}
-			f.Title, f.Evidence = wording.WaitCause(c), []string{c.Evidence}
+			f.Title = wording.WaitCause(c)
+			f.Evidence = []string{c.Evidence}
 			f.advise(p.reader, advice.ForWaitCause[c.Kind])
 			p.Findings = append(p.Findings, f)
 		}
@@ -93,17 +99,22 @@ func chargeNeighbors(all []Finding) (causes []Finding) {
 		}
 		booked = append(booked, s)
 	}
+
 	for _, e := range ledger.Charge(booked) {
 		f := all[slices.Index(booked, e.Symptom)]
-		f.Charged, f.failures = e.Charged.Seconds, e.Charged.Failures
+		f.Charged = e.Charged.Seconds
+		f.failures = e.Charged.Failures
 		for _, s := range e.Effects {
 			effect := all[slices.Index(booked, s)]
-			f.Severity, f.Harm, f.Unexplained = max(f.Severity, effect.Severity), max(f.Harm, effect.Harm), effect.Unexplained
+			f.Severity = max(f.Severity, effect.Severity)
+			f.Harm = max(f.Harm, effect.Harm)
+			f.Unexplained = effect.Unexplained
 			f.Effects = slices.Concat(f.Effects, []string{effect.Kind}, effect.Effects)
 			f.Evidence = slices.Concat(f.Evidence, []string{wording.Effect(effect.Title)}, effect.Evidence)
 		}
 		causes = append(causes, f)
 	}
+
 	sortFindings(causes)
 	return causes
 }

@@ -30,7 +30,9 @@ func TestSuspicionsAndOtherCausesAreNotices(t *testing.T) {
 		Causes: []state.WaitCause{{Kind: state.CauseHost, Resource: state.SharedCPU}},
 	}).Findings
 	require.Len(t, findings, 2)
-	for i, title := range []string{"another pod on the node is suspected of competing for the disk", "work outside pods competes for the CPU"} {
+	for i, title := range []string{
+		"another pod on the node is suspected of competing for the disk", "work outside pods competes for the CPU",
+	} {
 		require.Equal(t, []any{Notice, title}, []any{findings[i].Severity, findings[i].Title})
 	}
 }
@@ -53,7 +55,8 @@ func TestANeighborIsChargedOnlyWithTheWaitsForItsResource(t *testing.T) {
 	wait := Finding{Kind: KindQueue, Severity: Critical, Cause: Cause{Resource: "cpu"}, Charged: 3, Harm: 0.9}
 	other := Finding{Kind: KindLock, Severity: Critical, Cause: Cause{Resource: "lock"}, Charged: 2}
 	with := func(edit func(*Finding, *neighbor)) []Finding {
-		f, n := wait, neighbor{Resource: state.SharedCPU}
+		f := wait
+		n := neighbor{Resource: state.SharedCPU}
 		edit(&f, &n)
 		return Page{Findings: []Finding{other, f}}.WithNeighbors(&state.Isolation{Neighbors: []neighbor{n}}).Findings
 	}

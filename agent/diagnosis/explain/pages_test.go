@@ -15,7 +15,10 @@ import (
 )
 
 func unreadBy(engine state.Engine, n uint64) trendbook.History {
-	return on(engine, always(func(p *trend.Summary) { p.Unread.Encrypted, p.Sessions.Unreadable = n, 2 }))
+	return on(engine, always(func(p *trend.Summary) {
+		p.Unread.Encrypted = n
+		p.Sessions.Unreadable = 2
+	}))
 }
 
 func replicating(r trend.Replication) trendbook.History {
@@ -25,7 +28,9 @@ func replicating(r trend.Replication) trendbook.History {
 // Each measurement is either checked or listed as not measured, and nothing is said about one that does not apply.
 func TestCoverageOfAPage(t *testing.T) {
 	noDisk := func(p *trend.Summary) {
-		p.Fsync, p.Block, p.Replication = trend.Quick{}, trend.Quick{}, trend.Replication{}
+		p.Fsync = trend.Quick{}
+		p.Block = trend.Quick{}
+		p.Replication = trend.Replication{}
 	}
 	bare := always(func(p *trend.Summary) { *p = trend.Summary{Start: p.Start, Length: p.Length} })
 	gaps := always(func(p *trend.Summary) { p.Length -= 2 * seconds })
@@ -36,7 +41,10 @@ func TestCoverageOfAPage(t *testing.T) {
 		{always(), `100/s, mean 3 ms.*0 TCP`, `pool|logins|server counters|running|gap|estimated|at least|session\w* with`},
 		{bare, `timing is disabled.*not read for.*fsync and block.*no active probe`, `coverage|digests,|transactions:|network: 0|the last`},
 		{gaps, `2 s from .* gap in the history.*24 later gaps`, `the last`},
-		{always(func(p *trend.Summary) { p.SocketBytes, p.Activity.Connections.Known = 0, false }),
+		{always(func(p *trend.Summary) {
+			p.SocketBytes = 0
+			p.Activity.Connections.Known = false
+		}),
 			`fail outside a statement.*socket byte counters`, `bytes observed`},
 		{always(func(p *trend.Summary) { p.Waits[trend.Client].Known = false }), `digests, transactions`, `blocked in send`},
 		{always(func(p *trend.Summary) { p.Fsync.Known = false }), `block I/O: 50/s`, `fsync`},

@@ -15,11 +15,13 @@ func (f *Finding) AddPlan(h *trendbook.History, kubectl bool, lines []string, dd
 	})
 	var last advice.Advice // the command that ends a session stays at the end
 	if n := len(steps) - 1; n >= 0 && steps[n].Action == advice.EndBlocker[0].Action {
-		steps, last = steps[:n], steps[n:]
+		last = steps[n:]
+		steps = steps[:n]
 	}
 	if ddl != "" {
 		steps = advice.CreateIndex.With(ddl)
 	}
+
 	f.Plan = lines
 	f.advise(readerOf(h, Options{Kubectl: kubectl}), steps.Then(advice.SeePlan.With(f.Digest)).Then(last))
 }

@@ -16,7 +16,8 @@ var ruleSeverities = map[string]Severity{
 
 // Adjust returns the findings with the severity of the first rule that matches each. It is idempotent.
 func Adjust(findings []Finding, rules state.FindingRules) []Finding {
-	findings, list := slices.Clone(findings), rules.List()
+	findings = slices.Clone(findings)
+	list := rules.List()
 	for i := range findings {
 		findings[i].adjust(list)
 	}
@@ -25,13 +26,16 @@ func Adjust(findings []Finding, rules state.FindingRules) []Finding {
 
 func (f *Finding) adjust(rules []state.FindingRule) {
 	name := trendbook.SeverityFor(rules, f.Kind, state.Session{User: f.User, Application: f.Application, Digest: f.Digest})
-	severity, silenced := ruleSeverities[name], name == state.Silenced
+	severity := ruleSeverities[name]
+	silenced := name == state.Silenced
 	if severity == 0 || severity == f.Severity && silenced == f.Silenced {
 		return
 	}
+
 	f.Evidence = slices.Insert(slices.Clone(f.Evidence), min(f.ChainLines, len(f.Evidence)),
 		wording.Adjusted(f.Severity.String(), name))
-	f.Severity, f.Silenced = severity, silenced
+	f.Severity = severity
+	f.Silenced = silenced
 	if silenced {
 		f.Title = wording.Silenced(f.Title)
 	}

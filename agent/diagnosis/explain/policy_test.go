@@ -52,6 +52,7 @@ func TestAPolicyAcceptsEveryKind(t *testing.T) {
 	for _, match := range regexp.MustCompile(`= "(.*)"`).FindAllStringSubmatch(string(declared), -1) {
 		all = append(all, match[1])
 	}
+
 	require.Contains(t, all, KindLock)
 	for _, kind := range all {
 		require.Regexp(t, "[=;]"+kind+"[;\n]", string(source), "add it to the enum of FindingRule.Kind")
@@ -65,7 +66,8 @@ func TestASilencedSessionHidesNoOther(t *testing.T) {
 			if in.Sessions.Blocking == nil {
 				in.Sessions.Blocking = &state.Blocking{Time: now, Waiting: 1, Longest: time.Minute}
 			}
-			b, waiter := in.Sessions.Blocking, state.ChainLink{Session: state.Session{Age: time.Minute}, Depth: 1}
+			b := in.Sessions.Blocking
+			waiter := state.ChainLink{Session: state.Session{Age: time.Minute}, Depth: 1}
 			b.Chain = append(b.Chain, state.ChainLink{Session: s}, waiter, waiter, waiter, waiter, waiter, waiter)
 		},
 		KindTransaction: func(in *state.InstanceStatus, s state.Session) {
@@ -76,7 +78,8 @@ func TestASilencedSessionHidesNoOther(t *testing.T) {
 			in.Sessions.Access = append(in.Sessions.Access, state.AccessEvent{Kind: state.AccessDrop, Session: s, Last: now, Count: 1})
 		},
 	} {
-		book, in := trendbook.NewBook(), state.InstanceStatus{Sessions: &state.Sessions{}}
+		book := trendbook.NewBook()
+		in := state.InstanceStatus{Sessions: &state.Sessions{}}
 		in.Declared = &state.Declared{
 			FindingRules: state.NewFindingRules(state.FindingRule{Kind: kind, User: "cron", Severity: state.Silenced}),
 		}
@@ -86,11 +89,13 @@ func TestASilencedSessionHidesNoOther(t *testing.T) {
 				now = now.Add(trend.Step)
 				book.Add(&state.Snapshot{Time: now, Instances: []state.InstanceStatus{in}})
 			}
+
 			h, err := book.History(in.ID)
 			require.NoError(t, err)
 			if kind == KindTransaction {
 				h.Points[len(h.Points)-1].OldestTransaction = time.Hour
 			}
+
 			f := Explain(h, Options{Now: now}).Findings[0]
 			require.Equal(t, []any{kind, user == "cron"}, []any{f.Kind, f.Silenced}, user)
 		}

@@ -22,6 +22,7 @@ func replay(at time.Duration, other func(time.Duration) (rate float64, cost time
 		if at-t <= 10*time.Minute {
 			length = trend.Step
 		}
+
 		rate, cost := other(t)
 		p := trend.Summary{Start: now.Add(t - at), Length: length, Statements: true, Limits: trend.Limits{Known: true, CPUMillicores: 4000}}
 		add := func(d trend.DigestSummary, rate float64, cost time.Duration) trend.Counts {
@@ -31,12 +32,17 @@ func replay(at time.Duration, other func(time.Duration) (rate float64, cost time
 			if d.Calls > 0 {
 				p.Digests = append(p.Digests, d)
 			}
-			p.Total.Calls, p.Total.Busy, p.Total.Time = p.Total.Calls+d.Calls, p.Total.Busy+d.Busy, p.Total.Time.Plus(d.Time)
+			p.Total.Calls = p.Total.Calls + d.Calls
+			p.Total.Busy = p.Total.Busy + d.Busy
+			p.Total.Time = p.Total.Time.Plus(d.Time)
 			return d.Counts
 		}
 		c := add(trend.DigestSummary{ID: "bbbbbbbbbbbbbbbb", BeforeCalls: calls, BeforeBusy: busy}, rate, cost)
 		add(trend.DigestSummary{ID: "aaaaaaaaaaaaaaaa"}, 1000, 200*time.Microsecond)
-		calls, busy, p.LoadSplit, p.CPU = calls+c.Calls, busy+c.Busy, p.Total.Time, trend.Meter{Known: true, Total: p.Total.Busy}
+		calls = calls + c.Calls
+		busy = busy + c.Busy
+		p.LoadSplit = p.Total.Time
+		p.CPU = trend.Meter{Known: true, Total: p.Total.Busy}
 		if at-t <= 5*time.Hour+10*time.Minute {
 			h.Points = append(h.Points, p)
 		}
@@ -69,6 +75,7 @@ func TestDrift(t *testing.T) {
 			require.Equal(t, "bbbbbbbbbbbbbbbb", p.Findings[0].Digest)
 		}
 	}
+
 	if warned == 0 {
 		t.Error("no warning in any of the 168 hours")
 	}
@@ -96,24 +103,32 @@ func TestEarlierBlip(t *testing.T) {
 		h := trendbook.History{ID: "db", Engine: "postgresql"}
 		for i := range 20 {
 			p := trend.Summary{Start: now.Add(time.Duration(i-20) * trend.Step), Length: trend.Step, Statements: true}
-			p.Limits, p.Waits[trend.Throttled].Known = trend.Limits{Known: true, CPUMillicores: 250}, true
+			p.Limits = trend.Limits{Known: true, CPUMillicores: 250}
+			p.Waits[trend.Throttled].Known = true
 			add := func(id string, calls uint64, cpu, wait time.Duration) {
 				c := trend.Counts{Calls: calls, Busy: cpu + wait, Time: state.TimeSplit{CPU: cpu, RunQueue: wait}}
 				p.Digests = append(p.Digests, trend.DigestSummary{ID: id, Counts: c})
-				p.Total.Calls, p.Total.Busy, p.Total.Time = p.Total.Calls+calls, p.Total.Busy+c.Busy, p.Total.Time.Plus(c.Time)
+				p.Total.Calls = p.Total.Calls + calls
+				p.Total.Busy = p.Total.Busy + c.Busy
+				p.Total.Time = p.Total.Time.Plus(c.Time)
 			}
 			var wait time.Duration
 			switch {
 			case i >= 15:
 				add("bbbbbbbbbbbbbbbb", 5, 2400*time.Millisecond, 7600*time.Millisecond)
-				wait, p.Waits[trend.Throttled].Total = 4*time.Second, 8*time.Second
+				wait = 4 * time.Second
+				p.Waits[trend.Throttled].Total = 8 * time.Second
 			case i == 14 || i == 12 && blip: // the first moments of the incident, and the blip
-				wait, p.Waits[trend.Throttled].Total = 150*time.Millisecond, 250*time.Millisecond
+				wait = 150 * time.Millisecond
+				p.Waits[trend.Throttled].Total = 250 * time.Millisecond
 			}
+
 			add("aaaaaaaaaaaaaaaa", 1400, 140*time.Millisecond, wait)
-			p.LoadSplit, p.CPU = p.Total.Time, trend.Meter{Known: true, Total: p.Total.Time.CPU}
+			p.LoadSplit = p.Total.Time
+			p.CPU = trend.Meter{Known: true, Total: p.Total.Time.CPU}
 			h.Points = append(h.Points, p)
 		}
+
 		p := Explain(h, Options{Now: now})
 		if p.Findings[0].Kind != KindHeavy {
 			t.Errorf("with blip %v, the first finding is %q", blip, firstWarning(p))

@@ -13,7 +13,8 @@ import (
 func TestSaturationNamesTheServersCeiling(t *testing.T) {
 	for usable, saturated := range map[int64]bool{0: false, 2000: true, 4000: false} {
 		h := calm(4, spending(orders, 9000, state.TimeSplit{Unattributed: 10 * step}), func(p *trend.Summary) {
-			p.CPU.Total, p.Limits.UsableMillicores = step*17/10, usable
+			p.CPU.Total = step * 17 / 10
+			p.Limits.UsableMillicores = usable
 		})
 		h.Engine = string(state.TiDB)
 		all := warnings(h)

@@ -78,6 +78,7 @@ func TestLockFindingLastsAsLongAsItsChain(t *testing.T) {
 				Time: p.End(), Chain: []state.ChainLink{{Session: privateSession}}, Waiting: 1, Longest: time.Duration(i+1) * step,
 			}
 		}
+
 		all := warnings(h)
 		require.Equal(t, []string{KindLock}, kinds(Page{Findings: all}))
 		require.Equal(t, until, all[0].Until)

@@ -55,11 +55,13 @@ func shardTotals(copies []ShardCopy) map[string]*shardTotal {
 		if shards[c.Shard] == nil {
 			shards[c.Shard] = &shardTotal{}
 		}
+
 		s := shards[c.Shard]
 		if !wellFormed(c.Load) {
 			s.partial = s.partial || !c.Replica
 			continue
 		}
+
 		s.hasPrimary = s.hasPrimary || c.Primary
 		s.rate += c.Load.CallsPerSecond
 		s.busiest = busier(s.busiest, c.Load)
@@ -69,6 +71,7 @@ func shardTotals(copies []ShardCopy) map[string]*shardTotal {
 			s.primary = busier(s.primary, c.Load)
 		}
 	}
+
 	maps.DeleteFunc(shards, func(_ string, s *shardTotal) bool { return s.partial && !s.hasPrimary || s.busiest == nil })
 	return shards
 }
@@ -93,6 +96,7 @@ func compareWithPeers(copies []ShardCopy) []*agentpb.ShardComparison {
 	for _, s := range shards {
 		total += s.rate
 	}
+
 	all := make([]*agentpb.ShardComparison, len(copies))
 	medians := map[peerGroup]*agentpb.ShardLoad{}
 	for i, own := range copies {
@@ -100,6 +104,7 @@ func compareWithPeers(copies []ShardCopy) []*agentpb.ShardComparison {
 		if shard == nil || len(shards) < 2 || !wellFormed(own.Load) {
 			continue
 		}
+
 		group := peerGroup{replicas: own.Replica}
 		if len(shards) <= fewShards {
 			group.without = shard
@@ -107,6 +112,7 @@ func compareWithPeers(copies []ShardCopy) []*agentpb.ShardComparison {
 		if medians[group] == nil {
 			medians[group] = group.median(shards)
 		}
+
 		c := &agentpb.ShardComparison{
 			Shard: own.Shard, Peers: int32(len(shards) - 1), Median: medians[group],
 			CopiesCallsPerSecond: shard.rate - own.Load.CallsPerSecond,
@@ -142,6 +148,7 @@ func (g peerGroup) median(shards map[string]*shardTotal) *agentpb.ShardLoad {
 	if g.without == nil {
 		needed = 2
 	}
+
 	peers := slices.DeleteFunc(slices.Collect(maps.Values(shards)), func(s *shardTotal) bool { return s == g.without })
 	// The new shards of a resharding have no clients yet.
 	serving := slices.DeleteFunc(slices.Clone(peers), func(s *shardTotal) bool {
@@ -150,6 +157,7 @@ func (g peerGroup) median(shards map[string]*shardTotal) *agentpb.ShardLoad {
 	if len(serving) >= needed {
 		peers = serving
 	}
+
 	var rates []float32
 	var loads []*agentpb.ShardLoad
 	for _, s := range peers {
@@ -160,6 +168,7 @@ func (g peerGroup) median(shards map[string]*shardTotal) *agentpb.ShardLoad {
 			loads = append(loads, s.primary)
 		}
 	}
+
 	m := medianStatements(loads, needed)
 	m.CallsPerSecond = upperMedian(rates)
 	for class := range state.WaitClasses() {
@@ -191,6 +200,7 @@ func medianStatements(loads []*agentpb.ShardLoad, needed int) *agentpb.ShardLoad
 			s.rows = append(s.rows, l.RowsPerCall[i])
 		}
 	}
+
 	m := &agentpb.ShardLoad{Length: 1}
 	for _, key := range slices.Sorted(maps.Keys(byKey)) {
 		if s := byKey[key]; len(s.means) >= needed {

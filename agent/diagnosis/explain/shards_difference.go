@@ -32,19 +32,22 @@ func (c comparedCalls) excess() time.Duration { return c.busy - c.expected }
 func fromSeconds(s float32) time.Duration { return time.Duration(float64(s) * float64(time.Second)) }
 
 func differenceOf(own *agentpb.ShardLoad, c *agentpb.ShardComparison) shardDifference {
-	d, peers := shardDifference{ShardComparison: c, own: own}, c.Median
+	d := shardDifference{ShardComparison: c, own: own}
+	peers := c.Median
 	for i, key := range own.Digests {
 		at, shared := slices.BinarySearch(peers.Digests, key)
 		if !shared {
 			continue
 		}
+
 		// A resharding inserts many rows per call, under the same digest as the application.
 		size := max(1, own.RowsPerCall[i]/max(1, peers.RowsPerCall[at]))
 		calls := own.Calls[i]
 		x := comparedCalls{uint64(calls), fromSeconds(calls * own.Means[i]), fromSeconds(calls * size * peers.Means[at])}
 		d.common = comparedCalls{d.common.calls + x.calls, d.common.busy + x.busy, d.common.expected + x.expected}
 		if x.excess() > d.worst.excess() {
-			d.worst, d.worstKey = x, key
+			d.worst = x
+			d.worstKey = key
 		}
 	}
 	return d
@@ -73,7 +76,8 @@ func (d shardDifference) hot() bool {
 
 // costlier reports whether a call needs much more CPU time. That also makes it wait for a CPU, often for longer.
 func (d shardDifference) costlier() bool {
-	own, peers := waitPerCall(d.own, state.WaitCPU), waitPerCall(d.Median, state.WaitCPU)
+	own := waitPerCall(d.own, state.WaitCPU)
+	peers := waitPerCall(d.Median, state.WaitCPU)
 	return float64(own) > threshold.SlowFactor.Value()*float64(peers) && d.accountsFor(threshold.HolderShare, state.WaitCPU)
 }
 
@@ -101,5 +105,6 @@ func timePerCall(l *agentpb.ShardLoad) (sum float32) {
 func exceeds(c trend.Counts, expected, over time.Duration) bool {
 	excess := (c.Busy - expected).Seconds()
 	return c.Busy.Seconds() >= threshold.SlowFactor.Value()*expected.Seconds() &&
-		period.Ratio(excess, float64(c.Timed())) >= threshold.SlowExcess.Value() && period.Ratio(excess, over.Seconds()) >= threshold.AddedLoad.Value()
+		period.Ratio(excess, float64(c.Timed())) >= threshold.SlowExcess.Value() &&
+		period.Ratio(excess, over.Seconds()) >= threshold.AddedLoad.Value()
 }

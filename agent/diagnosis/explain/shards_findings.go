@@ -40,10 +40,12 @@ func (p Page) WithPeers(h *trendbook.History, c *agentpb.ShardComparison, notice
 	if !wellFormed(c.GetMedian()) {
 		return p
 	}
+
 	sum := recentSteps(h.Points, p.To)
 	if sum == nil {
 		return p
 	}
+
 	differenceIn := func(s *trend.Summary) shardDifference { return differenceOf(shardLoadOf(state.Engine(h.Engine), s), c) }
 	r := shardReport{
 		shardDifference: differenceIn(sum), name: cmp.Or(h.Owner.Pod, h.Name), sum: sum, texts: h.Texts,
@@ -55,14 +57,17 @@ func (p Page) WithPeers(h *trendbook.History, c *agentpb.ShardComparison, notice
 	for len(steps) > ComparedSteps && noticed.Sub(steps[0].End()) > sum.Length {
 		steps = steps[1:]
 	}
+
 	p.Findings = slices.Clone(p.Findings)
 	add := func(f *Finding, holds func(shardDifference) bool) {
 		if f == nil {
 			return
 		}
+
 		differs := func(s *trend.Summary) bool { return holds(differenceIn(s)) }
 		if first, lasts := lastingSince(steps, differs); lasts {
-			f.Since, f.SinceAtLeast = steps[first].Start, first == 0
+			f.Since = steps[first].Start
+			f.SinceAtLeast = first == 0
 			last := len(steps) - 1
 			for !differs(&steps[last]) {
 				last--
@@ -80,7 +85,8 @@ func (p Page) WithPeers(h *trendbook.History, c *agentpb.ShardComparison, notice
 // lastingSince returns the step at which a condition that still holds has started. Once it has lasted, one step
 // without it does not end it.
 func lastingSince(steps []trend.Summary, holds func(*trend.Summary) bool) (first int, lasts bool) {
-	inRow, missed := 0, 0
+	inRow := 0
+	missed := 0
 	for i := len(steps) - 1; i >= 0 && missed < 2; i-- {
 		if !holds(&steps[i]) {
 			inRow = 0
@@ -90,7 +96,8 @@ func lastingSince(steps []trend.Summary, holds func(*trend.Summary) bool) (first
 		missed = 0
 		inRow++
 		if inRow >= ComparedSteps {
-			first, lasts = i, true
+			first = i
+			lasts = true
 		}
 	}
 	return first, lasts
@@ -133,9 +140,11 @@ func (r shardReport) figures(key uint64, cause int) wording.Shard {
 	for _, class := range state.WaitClasses() {
 		s.Waits[class] = pairOf(waitPerCall(r.own, class), waitPerCall(r.Median, class))
 	}
+
 	for _, d := range r.sum.Digests {
 		if digestKey(d.ID) == key && key != unreadKey {
-			s.Digest, s.Text = d.ID, r.texts[d.ID]
+			s.Digest = d.ID
+			s.Text = r.texts[d.ID]
 		}
 	}
 	if cause >= 0 {
@@ -160,12 +169,15 @@ func (r shardReport) slowFinding() *Finding {
 	if !r.slow() || isMostlyUnread(r.sum) && cause < 0 && !r.costlier() {
 		return nil
 	}
+
 	s := r.figures(r.worstKey, cause)
 	f := &Finding{Kind: KindShard, Severity: Warning, Digest: s.Digest, Charged: r.sum.Load(r.common.excess())}
 	f.Title, f.Evidence = s.Slow(r.worst.means(), r.worstKey == unreadKey, r.sum.Length)
 	switch {
 	case cause >= 0:
-		f.Cause, f.Advice, f.Next = r.causes[cause].Cause, r.causes[cause].Advice, r.causes[cause].Next
+		f.Cause = r.causes[cause].Cause
+		f.Advice = r.causes[cause].Advice
+		f.Next = r.causes[cause].Next
 	case r.costlier():
 		f.advise(advice.Reader{Engine: r.engine}, advice.ComparePlans)
 	default:
@@ -191,16 +203,20 @@ func (r shardReport) hotFinding() *Finding {
 	if !r.hot() {
 		return nil
 	}
+
 	harm := slices.IndexFunc(r.causes, func(f Finding) bool {
 		return f.Severity >= Warning && slices.Contains(saturation, f.Kind)
 	})
 	key, rates := r.mostAddedCalls()
-	s, delayed := r.figures(key, harm), r.delayed && !r.costlier()
+	s := r.figures(key, harm)
+	delayed := r.delayed && !r.costlier()
 	f := &Finding{Kind: KindHotShard, Severity: Warning, Digest: s.Digest}
 	f.Title, f.Evidence = s.Hot(rates, r.CallShare, r.Peers+1, delayed)
 	if harm < 0 && !delayed {
-		f.Severity, f.Advice = Notice, advice.WatchLatency
+		f.Severity = Notice
+		f.Advice = advice.WatchLatency
 	}
+
 	f.advise(advice.Reader{}, f.Advice.Then(advice.SpreadHotKey))
 	return f
 }
@@ -212,7 +228,8 @@ func (r shardReport) mostAddedCalls() (key uint64, most wording.Pair) {
 			rates.Peers = float64(r.Median.Calls[at] / r.Median.Length)
 		}
 		if rates.Own-rates.Peers > most.Own-most.Peers {
-			key, most = k, rates
+			key = k
+			most = rates
 		}
 	}
 	return key, most
@@ -258,7 +275,8 @@ func JoinShardIncidents(all []*agentpb.Incident) []*agentpb.Incident {
 				continue
 			}
 			if !slices.Contains(f.Effects, KindShard) {
-				f.Title, f.Effects = wording.Causes(f.Title, slow.Title), append(f.Effects, KindShard)
+				f.Title = wording.Causes(f.Title, slow.Title)
+				f.Effects = append(f.Effects, KindShard)
 			}
 			return true
 		}

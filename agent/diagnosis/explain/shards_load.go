@@ -40,12 +40,14 @@ func recentSteps(steps []trend.Summary, now time.Time) *trend.Summary {
 	if len(steps) < ComparedSteps {
 		return nil
 	}
+
 	steps = steps[len(steps)-ComparedSteps:]
 	for i := range steps {
 		if !steps[i].Statements {
 			return nil
 		}
 	}
+
 	sum := trend.Merge(steps, trend.StepDigests)
 	if now.Sub(sum.End()) > trend.MaxGap {
 		return nil
@@ -63,15 +65,18 @@ func shardLoadOf(engine state.Engine, s *trend.Summary) *agentpb.ShardLoad {
 		if d.Timed() == 0 || busy <= 0 {
 			continue
 		}
+
 		var rows float32
 		if d.Operation == "insert" {
 			rows = float32(d.Rows) / float32(d.Timed())
 		}
+
 		l.Digests = append(l.Digests, digestKey(d.ID))
 		l.Calls = append(l.Calls, float32(d.Timed()))
 		l.Means = append(l.Means, float32(busy.Seconds())/float32(d.Timed()))
 		l.RowsPerCall = append(l.RowsPerCall, rows)
 	}
+
 	waits := serverTime(s.Interval().Waits(), sleeps)
 	for _, class := range state.WaitClasses() {
 		l.Waits = append(l.Waits, float32(period.Ratio(waits.Of(class).Seconds(), float64(s.Total.Calls))))
@@ -83,7 +88,8 @@ func shardLoadOf(engine state.Engine, s *trend.Summary) *agentpb.ShardLoad {
 func serverTime(t state.TimeSplit, sleepsOnPurpose bool) state.TimeSplit {
 	t.Client = 0
 	if sleepsOnPurpose {
-		t.Asleep, t.Unattributed = 0, 0
+		t.Asleep = 0
+		t.Unattributed = 0
 	}
 	return t
 }
@@ -99,6 +105,7 @@ func comparableDigests(s *trend.Summary) []trend.DigestSummary {
 		unread := trend.Counts{Calls: s.Total.Calls, Busy: s.Total.Time.Total(), Time: s.Total.Time}
 		return []trend.DigestSummary{{ID: state.DigestUnsampled, Counts: unread}}
 	}
+
 	all := make([]trend.DigestSummary, 0, len(s.Digests))
 	for _, d := range s.Digests {
 		// A COMMIT waits for the log only after a write.

@@ -29,7 +29,8 @@ var (
 )
 
 func shardHistory(engine state.Engine, steps ...shardWork) (*trendbook.History, time.Time) {
-	h, end := &trendbook.History{Name: "db-0", Engine: string(engine), Texts: map[string]string{"d": "select ?"}}, shardsStart
+	h := &trendbook.History{Name: "db-0", Engine: string(engine), Texts: map[string]string{"d": "select ?"}}
+	end := shardsStart
 	for _, w := range steps {
 		calls := w.rate * uint64(trend.Step.Seconds())
 		each := time.Duration(calls) * time.Microsecond
@@ -58,7 +59,11 @@ func judgeSteps(c *agentpb.ShardComparison, own []Finding, steps ...shardWork) [
 }
 
 func TestShardsAreJudgedAgainstTheirPeers(t *testing.T) {
-	const slow, hot, skewed = "0 slow-shard warning;", "0 hot-shard warning;", "0 hot-shard notice;"
+	const (
+		slow   = "0 slow-shard warning;"
+		hot    = "0 hot-shard warning;"
+		skewed = "0 hot-shard notice;"
+	)
 	for name, c := range map[string]struct {
 		shards []shardWork
 		want   string
@@ -79,7 +84,8 @@ func TestShardsAreJudgedAgainstTheirPeers(t *testing.T) {
 		"rows are copied":        {[]shardWork{{rate: 50, rows: 500, cpu: 30000}, {rate: 50, rows: 1, cpu: 200}}, ""},
 		"not split yet":          {[]shardWork{{rate: 100, cpu: 200}, evenWork, evenWork}, ""},
 	} {
-		got, comparisons := "", CompareShards(steadyCopies(state.PostgreSQL, c.shards...))
+		got := ""
+		comparisons := CompareShards(steadyCopies(state.PostgreSQL, c.shards...))
 		for i, w := range c.shards {
 			for _, f := range judgeSteps(comparisons[i], nil, w, w, w) {
 				got += fmt.Sprintf("%d %s %s;", i, f.Kind, f.Severity)
@@ -106,7 +112,8 @@ func TestCopiesThatAreNoPeers(t *testing.T) {
 	require.Len(t, CompareShards(unrelated), 1)
 	unrelated[0].Presumed = true
 	require.Empty(t, CompareShards(unrelated))
-	unrelated[0].Load.Digests[0], unrelated[1].Load.Digests[0] = unreadKey, unreadKey
+	unrelated[0].Load.Digests[0] = unreadKey
+	unrelated[1].Load.Digests[0] = unreadKey
 	require.Empty(t, CompareShards(unrelated), "encryption is no common statement")
 }
 

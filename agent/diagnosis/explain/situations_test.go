@@ -57,7 +57,9 @@ func operation(id, name string) change {
 func rows(id string, n uint64) change { return func(p *trend.Summary) { p.Digest(id).Rows = n } }
 func waited(t split) change           { return spending(orders, 0, t) }
 func noClients(p *trend.Summary) {
-	p.Total, p.Digests, p.Activity.Transactions = trend.Counts{}, nil, 0
+	p.Total = trend.Counts{}
+	p.Digests = nil
+	p.Activity.Transactions = 0
 }
 func probeFails(p *trend.Summary)         { p.Replication.ProbeFailing = true }
 func asynchronous(p *trend.Summary)       { p.Replication.Asynchronous = true }
@@ -92,10 +94,16 @@ func errorsOf(id, code string, n uint64) change {
 	}
 }
 
-func autocommitting(p *trend.Summary) { p.Activity.Transactions, p.Activity.TransactionTime = 0, 0 }
+func autocommitting(p *trend.Summary) {
+	p.Activity.Transactions = 0
+	p.Activity.TransactionTime = 0
+}
 
 func pausing(id string, d time.Duration) change {
-	return func(p *trend.Summary) { p.Total.Idle, p.Digest(id).Idle = d, d }
+	return func(p *trend.Summary) {
+		p.Total.Idle = d
+		p.Digest(id).Idle = d
+	}
 }
 
 func transaction(calls uint64, ids ...string) change {
@@ -112,8 +120,11 @@ func running(id string, t split) change {
 	return func(p *trend.Summary) {
 		spend(p, id, 0, split{})
 		d := p.Digest(id)
-		d.Unfinished, d.Load = t.Total(), new(d.Time.Plus(t))
-		p.Total.Unfinished, p.LoadSplit, p.CPU.Total = t.Total(), p.Total.Time.Plus(t), p.CPU.Total+t.CPU
+		d.Unfinished = t.Total()
+		d.Load = new(d.Time.Plus(t))
+		p.Total.Unfinished = t.Total()
+		p.LoadSplit = p.Total.Time.Plus(t)
+		p.CPU.Total = p.CPU.Total + t.CPU
 		p.Running = append(p.Running, state.RunningStatement{Digest: id, Age: time.Minute, Blocked: t.Client > 0})
 	}
 }
@@ -139,7 +150,8 @@ func blockedBy(root state.Session, longest time.Duration) change {
 func oneWaiter(wait string) change {
 	return func(p *trend.Summary) {
 		b := p.Sessions.Blocking
-		b.Waiting, b.Chain[2].Session = 1, state.Session{Digest: another, Wait: wait}
+		b.Waiting = 1
+		b.Chain[2].Session = state.Session{Digest: another, Wait: wait}
 		p.Running = []state.RunningStatement{{Digest: another, Operation: "ddl", Age: step}}
 	}
 }
@@ -155,14 +167,19 @@ func supplied(kind state.SupplyKind, name string, used, limit int64) change {
 }
 
 func pool(size, waiting, unaccepted int32) change {
-	return func(p *trend.Summary) { p.PoolSize, p.PoolWaiting, p.Unaccepted = size, waiting, unaccepted }
+	return func(p *trend.Summary) {
+		p.PoolSize = size
+		p.PoolWaiting = waiting
+		p.Unaccepted = unaccepted
+	}
 }
 
 // candidates wait for a session that ran the same statement.
 func candidates(name string) change {
 	return func(p *trend.Summary) {
 		waiting(another, "Lock:tuple", "broker")(p)
-		p.Sessions.Blocking.Chain[0].Digest, p.Running[0].Operation = another, name
+		p.Sessions.Blocking.Chain[0].Digest = another
+		p.Running[0].Operation = name
 	}
 }
 
@@ -315,7 +332,8 @@ func lateWork() []situation {
 		{
 			"an unlisted statement",
 			minute(costly, func(p *trend.Summary) {
-				p.Digest(another).BeforeCalls, p.Digest(another).BeforeBusy = 1000, 100*ms
+				p.Digest(another).BeforeCalls = 1000
+				p.Digest(another).BeforeBusy = 100 * ms
 			}),
 			"warning cpu-heavy.*160x",
 		},
@@ -447,7 +465,10 @@ func holders() []situation {
 		{
 			"an old election by a row lock",
 			minute(candidates("select"),
-				func(p *trend.Summary) { p.OldestTransaction, p.Sessions.Oldest = time.Hour, new(runs(another)) }),
+				func(p *trend.Summary) {
+					p.OldestTransaction = time.Hour
+					p.Sessions.Oldest = new(runs(another))
+				}),
 			noWarning,
 		},
 		{"an update behind its twin", minute(candidates("update")), "critical lock"},
@@ -529,7 +550,10 @@ func resources() []situation {
 		{"harmless reads", minute(reading, sleeping), "warning lock"},
 		{
 			"checkpoints",
-			minute(onDisk, missing, func(p *trend.Summary) { p.Activity.WrittenBytes, p.Activity.Checkpoints = 1<<30, 1 }),
+			minute(onDisk, missing, func(p *trend.Summary) {
+				p.Activity.WrittenBytes = 1 << 30
+				p.Activity.Checkpoints = 1
+			}),
 			"warning background-work.*writes.*checkpoints",
 		},
 		{"spills", minute(onDisk, spilling), "warning io-slow.*temporary files"},
@@ -554,7 +578,8 @@ func resources() []situation {
 		{
 			"all calls rise",
 			always(cheap,
-				during(atLimit, spending(orders, 4000, split{CPU: 4 * seconds}), spending(commit, 40000, split{CPU: 4 * seconds}), spending(another, 40000, split{CPU: 4 * seconds}), waited(split{RunQueue: 20 * step}))),
+				during(atLimit, spending(orders, 4000, split{CPU: 4 * seconds}), spending(commit, 40000, split{CPU: 4 * seconds}),
+					spending(another, 40000, split{CPU: 4 * seconds}), waited(split{RunQueue: 20 * step}))),
 			"warning more-calls: calls rose",
 		},
 		{
@@ -572,7 +597,10 @@ func resources() []situation {
 		{"always saturated", always(func(p *trend.Summary) { p.Limits.UsableMillicores = 200 }), noWarning},
 		{
 			"throttled without statements",
-			always(noClients, func(p *trend.Summary) { p.Statements, p.Waits[trend.Throttled].Total = false, seconds }),
+			always(noClients, func(p *trend.Summary) {
+				p.Statements = false
+				p.Waits[trend.Throttled].Total = seconds
+			}),
 			"warning cpu-throttled",
 		},
 		{"a small second wait", minute(waited(split{Disk: 2 * step, RunQueue: 1500 * ms})), "warning io-slow"},
@@ -625,7 +653,10 @@ func resources() []situation {
 		{"distant clients", always(roundTrip(ms), during(roundTrip(80*ms))), noWarning},
 		{
 			"loss without transactions",
-			minute(func(p *trend.Summary) { p.Activity.Retransmissions, p.Activity.Transactions = 100, 0 }),
+			minute(func(p *trend.Summary) {
+				p.Activity.Retransmissions = 100
+				p.Activity.Transactions = 0
+			}),
 			"warning network",
 		},
 	}
@@ -656,7 +687,8 @@ func failures() []situation {
 		{"errors with the first load", always(before(noClients), during(failing("23503", 120))), noWarning},
 		{"requests fail at their first statement", minute(noClients, fewer, failing("42703", 40)), "critical errors"},
 		{"no transaction commits", minute(failing("2200H", 300), func(p *trend.Summary) {
-			p.Activity.Transactions, p.Activity.Rollbacks = 300, 300
+			p.Activity.Transactions = 300
+			p.Activity.Rollbacks = 300
 		}), "critical errors"},
 		{"a statement fails after much work", minute(dearer, failing("54000", 900)), "warning errors"},
 		{"a slow statement times out", minute(dearer, failing("57014", 900)), "warning cpu-heavy"},
@@ -702,12 +734,18 @@ func failures() []situation {
 		{"the probe of an idle server fails", always(noClients, during(probeFails)), noWarning},
 		{
 			"a few logins",
-			minute(func(p *trend.Summary) { p.Activity.Logins, p.Activity.LoginTime = 10, seconds }),
+			minute(func(p *trend.Summary) {
+				p.Activity.Logins = 10
+				p.Activity.LoginTime = seconds
+			}),
 			noWarning,
 		},
 		{
 			"never a pool",
-			always(func(p *trend.Summary) { p.Activity.Logins, p.Activity.LoginTime = 100, seconds }),
+			always(func(p *trend.Summary) {
+				p.Activity.Logins = 100
+				p.Activity.LoginTime = seconds
+			}),
 			noWarning,
 		},
 		{
@@ -734,22 +772,30 @@ func accessed(kinds ...string) change {
 // edges differ from their neighbors above in the evidence, the advice or a notice.
 func edges() []situation {
 	slowDevice := func(p *trend.Summary) { p.Block.Sum = 2 * step }
-	hung := func(p *trend.Summary) { p.Blocked, p.OldestBlocked = 1, time.Minute }
+	hung := func(p *trend.Summary) {
+		p.Blocked = 1
+		p.OldestBlocked = time.Minute
+	}
 	silent := func(p *trend.Summary) { p.Sessions.Silent = 1 }
 	stalls := func(p *trend.Summary) { p.Waits[trend.Memory].Total = seconds }
 	saturated := func(p *trend.Summary) { p.Limits.UsableMillicores = 200 }
-	logins := func(p *trend.Summary) { p.Activity.Logins, p.Activity.LoginTime = 100, seconds }
+	logins := func(p *trend.Summary) {
+		p.Activity.Logins = 100
+		p.Activity.LoginTime = seconds
+	}
 	old := func(p *trend.Summary) { p.OldestTransaction = time.Hour }
 	ages := func(root, waiter time.Duration) change {
 		return func(p *trend.Summary) {
-			p.Sessions.Blocking.Chain[0].Age, p.Sessions.Blocking.Chain[1].Age = root, waiter
+			p.Sessions.Blocking.Chain[0].Age = root
+			p.Sessions.Blocking.Chain[1].Age = waiter
 		}
 	}
 	young := always(silent)
 	young.Points = young.Points[110:]
 	hours := func(h trendbook.History) trendbook.History {
 		for i := range h.Points {
-			h.Points[i].Start, h.Points[i].Length = now.Add(time.Duration(i-120)*4*step), 4*step
+			h.Points[i].Start = now.Add(time.Duration(i-120) * 4 * step)
+			h.Points[i].Length = 4 * step
 		}
 		return h
 	}
@@ -796,7 +842,10 @@ func edges() []situation {
 		{"reclaim", minute(lessMemory, stalls, dearer), "warning memory"},
 		{"sleep on a hung volume", minute(waited(split{Asleep: 8 * step}), hungVolume(8)), hungStorage},
 		{"a blocker on a hung volume", minute(blockedBy(analyst, step), guessed, hungVolume(3)), hungStorage},
-		{"a blocker before a hung volume is noticed", always(ago(7, 7, blockedBy(analyst, step), guessed), during(hungVolume(3))), hungStorage},
+		{
+			"a blocker before a hung volume is noticed", always(ago(7, 7, blockedBy(analyst, step), guessed), during(hungVolume(3))),
+			hungStorage,
+		},
 		{"no answer on a hung volume", minute(noClients, probeFails, hungVolume(3)), hungStorage},
 		{"a volume that hung before the agent started", always(noClients, hungVolume(8)), hungStorage},
 		{"a hung volume that no thread needs", minute(hungVolume(0)), "warning io-slow.*does not respond"},
@@ -815,7 +864,8 @@ func edges() []situation {
 			func(p *trend.Summary) { p.Activity.Deadlocks = 99 }), "warning deadlocks"},
 		{"rollbacks that were read", minute(countedByServer(state.CodeRollback, 900)), noWarning},
 		{"a rare refusal at the limit", minute(func(p *trend.Summary) {
-			p.Activity.FailedLogins, p.Codes = 1, []trend.Code{{Code: "53300", Count: 1}}
+			p.Activity.FailedLogins = 1
+			p.Codes = []trend.Code{{Code: "53300", Count: 1}}
 		}), "critical logins-refused"},
 		{"throttled for hours", hours(always(atLimit)), noWarning},
 		{"a stopped replica", minute(openTransaction, func(p *trend.Summary) { p.Replication.Stopped = true }), ".*stopped$"},
@@ -826,7 +876,10 @@ func edges() []situation {
 		{"long silent sessions", always(silent), noWarning},
 		{"unread MySQL", encrypted(state.MySQL), noWarning},
 		{"unread FerretDB", encrypted(state.FerretDB), noWarning},
-		{"lost statements", always(func(p *trend.Summary) { p.Lost.Uncounted, p.SeenBytes = 1, 9e5 }), noWarning},
+		{"lost statements", always(func(p *trend.Summary) {
+			p.Lost.Uncounted = 1
+			p.SeenBytes = 9e5
+		}), noWarning},
 	}
 }
 
@@ -847,15 +900,18 @@ func TestSituations(t *testing.T) {
 			fmt.Fprintf(&pages, "  %s\n    %s\n    for %v, effects %v, advice %v\n",
 				line, strings.Join(f.Evidence, "\n    "), cmp.Or(f.Until, now).Sub(f.Since), f.Effects, f.Advice)
 		}
+
 		if s.want == noWarning {
 			assert.Empty(t, lines, s.name)
 		} else {
 			assert.Regexp(t, "^"+s.want+".*$", strings.Join(lines, "\n"), s.name)
 		}
 	}
+
 	if *update {
 		require.NoError(t, os.WriteFile(file, []byte(pages.String()), 0o644))
 	}
+
 	stored, err := os.ReadFile(file)
 	require.NoError(t, err)
 	require.True(t, string(stored) == pages.String(), "run go test ./agent/diagnosis/explain -update, and review git diff %s", file)

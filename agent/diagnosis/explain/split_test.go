@@ -24,7 +24,9 @@ func spend(p *trend.Summary, id string, calls uint64, t state.TimeSplit) {
 		p.Digests = append(p.Digests, trend.DigestSummary{ID: id})
 	}
 	for _, c := range []*trend.Counts{&p.Total, &p.Digest(id).Counts} {
-		c.Calls, c.Busy, c.Time = c.Calls+calls, c.Busy+t.Total(), c.Time.Plus(t)
+		c.Calls = c.Calls + calls
+		c.Busy = c.Busy + t.Total()
+		c.Time = c.Time.Plus(t)
 	}
 }
 
@@ -35,9 +37,14 @@ func contended(fault func(*trend.Summary)) trendbook.History {
 	h.Points = h.Points[len(h.Points)-12:]
 	for i := range h.Points {
 		p := &h.Points[i]
-		p.Total, p.Digests, p.InFlight = trend.Counts{}, nil, 4
-		p.Fsync, p.Block, p.Waits[trend.IO] = trend.Quick{}, trend.Quick{}, trend.Meter{}
-		p.CPU.Total, p.Waits[trend.RunQueue].Total = 8*time.Second, 6*time.Second
+		p.Total = trend.Counts{}
+		p.Digests = nil
+		p.InFlight = 4
+		p.Fsync = trend.Quick{}
+		p.Block = trend.Quick{}
+		p.Waits[trend.IO] = trend.Meter{}
+		p.CPU.Total = 8 * time.Second
+		p.Waits[trend.RunQueue].Total = 6 * time.Second
 		spend(p, orders, 10000, state.TimeSplit{CPU: 5 * time.Second, RunQueue: 3 * time.Second, Disk: time.Second})
 		spend(p, another, 10, state.TimeSplit{CPU: time.Millisecond})
 		if i >= 8 {
@@ -48,9 +55,13 @@ func contended(fault func(*trend.Summary)) trendbook.History {
 }
 
 func standStill(p *trend.Summary) {
-	p.Total, p.Digests, p.CPU.Total, p.Waits[trend.RunQueue].Total = trend.Counts{}, nil, 0, 0
+	p.Total = trend.Counts{}
+	p.Digests = nil
+	p.CPU.Total = 0
+	p.Waits[trend.RunQueue].Total = 0
 	r := state.RunningStatement{Digest: another, Age: 20 * time.Second}
-	p.Running, p.OldestInFlight = []state.RunningStatement{r, r, r, r}, r.Age
+	p.Running = []state.RunningStatement{r, r, r, r}
+	p.OldestInFlight = r.Age
 }
 
 func TestTheSplitPutsTheCauseFirstAndNamesTheDigest(t *testing.T) {
@@ -72,7 +83,8 @@ func TestTheSplitPutsTheCauseFirstAndNamesTheDigest(t *testing.T) {
 			spend(p, another, 10, state.TimeSplit{Queued: 30 * s})
 		}, KindQueue},
 		"calls that fill a thread pool, with an old transaction": {func(p *trend.Summary) {
-			p.Waits[trend.RunQueue].Total, p.OldestTransaction = 0, time.Minute
+			p.Waits[trend.RunQueue].Total = 0
+			p.OldestTransaction = time.Minute
 			spend(p, another, 20000, state.TimeSplit{CPU: 10 * s, Queued: 900 * s})
 		}, KindCalls},
 		"a smaller thread pool": {func(p *trend.Summary) {
@@ -91,7 +103,9 @@ func TestTheSplitPutsTheCauseFirstAndNamesTheDigest(t *testing.T) {
 			spend(p, another, 10, state.TimeSplit{Disk: 30 * s, Asleep: 3 * s})
 		}, KindIO},
 		"throttled reads of evicted pages, with an old transaction": {func(p *trend.Summary) {
-			p.Waits[trend.Memory].Total, p.Waits[trend.RunQueue].Total, p.OldestTransaction = 5*s, 0, time.Minute
+			p.Waits[trend.Memory].Total = 5 * s
+			p.Waits[trend.RunQueue].Total = 0
+			p.OldestTransaction = time.Minute
 			spend(p, another, 10, state.TimeSplit{Disk: 30 * s})
 		}, KindIO},
 		"a lock that is released now and then": {func(p *trend.Summary) {
@@ -108,7 +122,8 @@ func TestTheSplitPutsTheCauseFirstAndNamesTheDigest(t *testing.T) {
 			spend(p, another, 10, state.TimeSplit{Client: 9 * s, CPU: s / 2})
 		}, KindClient},
 		"a client that has stopped reading": {func(p *trend.Summary) {
-			p.Blocked, p.OldestBlocked = 1, 20*s
+			p.Blocked = 1
+			p.OldestBlocked = 20 * s
 			p.Running = []state.RunningStatement{{Digest: another, Age: 20 * s, Blocked: true}}
 		}, KindClient},
 		"a heavy query that makes the others queue": {func(p *trend.Summary) {
@@ -145,7 +160,8 @@ func TestRunningStatementsSuggestALockOnlyIfTheySleep(t *testing.T) {
 	for load, lock := range map[state.TimeSplit]bool{{Asleep: d}: true, {Unattributed: d}: false, {Disk: d}: false} {
 		found := kinds(page(contended(func(p *trend.Summary) {
 			standStill(p)
-			p.LoadSplit, p.Total.Unfinished = load, d
+			p.LoadSplit = load
+			p.Total.Unfinished = d
 			p.Digests = []trend.DigestSummary{{ID: another, Counts: p.Total, Load: &load}}
 		})))
 		require.Equal(t, lock, slices.Contains(found, KindLock), "%+v: %v", load, found)
@@ -155,7 +171,8 @@ func TestRunningStatementsSuggestALockOnlyIfTheySleep(t *testing.T) {
 
 func TestALongWaitIsFoundWhenItsStatementsEnd(t *testing.T) {
 	h := contended(func(p *trend.Summary) {
-		p.CPU.Total, p.Running = p.Total.Time.CPU, []state.RunningStatement{{Digest: another, Age: 9 * time.Second}}
+		p.CPU.Total = p.Total.Time.CPU
+		p.Running = []state.RunningStatement{{Digest: another, Age: 9 * time.Second}}
 	})
 	spend(&h.Points[11], another, 1, state.TimeSplit{Asleep: 40 * time.Second})
 	require.Equal(t, KindLock, page(h).Findings[0].Kind)
@@ -163,7 +180,8 @@ func TestALongWaitIsFoundWhenItsStatementsEnd(t *testing.T) {
 
 func TestALowerMemoryLimitComesBeforeTheReadsThatItCauses(t *testing.T) {
 	p := page(contended(func(p *trend.Summary) {
-		p.Waits[trend.Memory].Total, p.Limits.MemoryBytes = 5*time.Second, 5<<30
+		p.Waits[trend.Memory].Total = 5 * time.Second
+		p.Limits.MemoryBytes = 5 << 30
 		spend(p, orders, 0, state.TimeSplit{Disk: 30 * time.Second})
 	}))
 	require.Equal(t, KindMemory, p.Findings[0].Kind)
@@ -179,7 +197,10 @@ func TestMoreCallsAndUnattributedTimeAreNotBlamed(t *testing.T) {
 	require.Contains(t, fmt.Sprint(p.NotMeasured), "the cause of 50% of statement time: it is unattributed")
 }
 
-func abandoning(p *trend.Summary) { p.Total.Abandoned, p.Digests[0].Abandoned = 30, 30 }
+func abandoning(p *trend.Summary) {
+	p.Total.Abandoned = 30
+	p.Digests[0].Abandoned = 30
+}
 
 func TestOneClosedTerminalIsANotice(t *testing.T) {
 	h := calm(1, abandoning)
@@ -211,7 +232,8 @@ func TestSampledTLSIsLabelled(t *testing.T) {
 func TestActiveSessionsIncludeRunningStatements(t *testing.T) {
 	p := page(history(30, func(p *trend.Summary) {
 		standStill(p)
-		p.Total.Unfinished, p.LoadSplit.Unattributed = 4*step, 4*step
+		p.Total.Unfinished = 4 * step
+		p.LoadSplit.Unattributed = 4 * step
 	}))
 	require.Contains(t, p.Checked[0], " 4 active sessions")
 	require.Contains(t, p.Checked, "load, including running statements: 100% unattributed")

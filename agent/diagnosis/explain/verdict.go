@@ -82,7 +82,9 @@ func (p *Page) VerdictFor(past, another bool) string {
 	if past {
 		window = " in these " + units.Duration(p.To.Sub(p.From))
 	}
-	found, v := p.countFindings(), p.Result()
+
+	found := p.countFindings()
+	v := p.Result()
 	switch {
 	case found != "":
 		found += window
@@ -94,6 +96,7 @@ func (p *Page) VerdictFor(past, another bool) string {
 	default:
 		found = "no problems found" + window
 	}
+
 	reason := VerdictMessage(v).Text()
 	switch {
 	case p.Evidence.Value == "": // the page has no verdict

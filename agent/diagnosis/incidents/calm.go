@@ -15,7 +15,8 @@ const (
 	// calmFactor is relative to the baseline.
 	calmFactor = 1.3
 	// calmSessions and calmThreads are average numbers that may be added.
-	calmSessions, calmThreads = 0.03, 0.04
+	calmSessions = 0.03
+	calmThreads  = 0.04
 	// calmAge applies to statements, transactions and replication.
 	calmAge = time.Second
 	// calmConsumption is the share of a supply's remainder that may be used up.
@@ -78,7 +79,8 @@ type baseline struct {
 
 // baselineOf takes the better quartile of each figure, so that a gradual change departs from it too.
 func baselineOf(points []trend.Summary) *baseline {
-	values, last := make([]float64, len(points)), &points[len(points)-1]
+	values := make([]float64, len(points))
+	last := &points[len(points)-1]
 	quartile := func(of func(*trend.Summary) float64) float64 {
 		for i := range points {
 			values[i] = of(&points[i])
@@ -90,6 +92,7 @@ func baselineOf(points []trend.Summary) *baseline {
 	for i, m := range measures {
 		b.measures[i] = quartile(m.of)
 	}
+
 	meanOf := func(c trend.Counts) float64 { return c.Mean().Seconds() }
 	b.mean = quartile(func(s *trend.Summary) float64 { return meanOf(s.Total) })
 	for _, d := range last.Digests {
@@ -143,7 +146,8 @@ func hasEvent(s *trend.Summary) bool {
 // hasStall reports whether a step shows something that is a problem even if it is usual.
 func hasStall(s *trend.Summary) bool {
 	const calmLocalShare = 0.9
-	r, x := &s.Replication, &s.Sessions
+	r := &s.Replication
+	x := &s.Sessions
 	return max(s.OldestInFlight, s.OldestTransaction, r.Delay, r.Silence) >= calmAge || r.Stopped || r.ProbeFailing ||
 		x.Blocking != nil || x.Oldest != nil || x.Unread != nil || x.Standby != "" || len(x.Holders) > 0 ||
 		s.PoolWaiting+s.Unaccepted > 0 || s.Limits.LocalKnown && s.Limits.LocalShare < calmLocalShare ||

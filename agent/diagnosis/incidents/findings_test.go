@@ -23,7 +23,8 @@ type node struct {
 
 func newNode() *node {
 	n := &node{Monitor: NewMonitor(trendbook.NewBook()), now: time.Unix(1e9, 0)}
-	n.in.ID, n.in.Resources.CPUMillicores = "shop/orders-0/pg", 1000
+	n.in.ID = "shop/orders-0/pg"
+	n.in.Resources.CPUMillicores = 1000
 	return n
 }
 
@@ -89,7 +90,8 @@ func TestANeighborIsNotNamed(t *testing.T) {
 }
 
 func TestALastingWarningDoesNotStayCritical(t *testing.T) {
-	tr, start := newTracker(), time.Unix(1e9, 0)
+	tr := newTracker()
+	start := time.Unix(1e9, 0)
 	after := func(d time.Duration, s explain.Severity) string {
 		tr.observe([]explain.Finding{{Kind: explain.KindLock, Severity: s}}, "", start.Add(d))
 		return tr.diagnosis(state.Verdict{}).Findings[0].Severity
@@ -114,7 +116,8 @@ func TestARuleAppliesInTheNextStep(t *testing.T) {
 
 func TestAnIncidentKeepsItsFirstMeasuredStatistics(t *testing.T) {
 	var e episodes
-	n, found := newNode(), []explain.Finding{{Kind: explain.KindHeavy, Severity: explain.Warning, Digest: "d"}}
+	n := newNode()
+	found := []explain.Finding{{Kind: explain.KindHeavy, Severity: explain.Warning, Digest: "d"}}
 	for _, line := range []string{"unknown", "a scan", "after the fix"} {
 		n.Statistics = func(string, state.Engine, string) ([]string, bool) { return []string{line}, line != "unknown" }
 		e = e.observe(found, func() []explain.Finding { return found }, n.now)
@@ -126,7 +129,8 @@ func TestAnIncidentKeepsItsFirstMeasuredStatistics(t *testing.T) {
 
 func TestACauseReplacesItsEffect(t *testing.T) {
 	var e episodes
-	tr, now := newTracker(), time.Unix(1e9, 0)
+	tr := newTracker()
+	now := time.Unix(1e9, 0)
 	for _, f := range []explain.Finding{
 		{Kind: explain.KindThrottled, Severity: explain.Warning, Since: now},
 		{Kind: explain.KindCalls, Severity: explain.Warning, Since: now, Effects: []string{explain.KindThrottled}},
@@ -138,6 +142,7 @@ func TestACauseReplacesItsEffect(t *testing.T) {
 		require.Equal(t, f.Effects == nil, tr.byKind[explain.KindThrottled].Until.IsZero())
 		require.Equal(t, found, WithIncidents(explain.Page{}, e).Findings)
 	}
+
 	e[0].Since = now.Add(-time.Hour)
 	require.Len(t, WithoutEffects(e), 2, "it is much older than the cause")
 }

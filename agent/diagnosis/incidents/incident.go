@@ -44,8 +44,13 @@ func (in Incident) ID() string {
 
 // WithoutTexts returns an incident of the Monitor without statement texts.
 func (in Incident) WithoutTexts() Incident {
-	in.Title, in.Evidence, in.Next, in.Blocking = in.plain.Title, in.plain.Evidence, in.plain.Next, in.plain.Blocking
-	in.Advice, in.ChainLines, in.Plan = in.plain.Advice, in.plain.ChainLines, nil
+	in.Title = in.plain.Title
+	in.Evidence = in.plain.Evidence
+	in.Next = in.plain.Next
+	in.Blocking = in.plain.Blocking
+	in.Advice = in.plain.Advice
+	in.ChainLines = in.plain.ChainLines
+	in.Plan = nil
 	return in
 }
 
@@ -89,7 +94,8 @@ func WithoutEffects(all []Incident) []Incident {
 
 // hasNewBlocker reports whether f is a wait for another session, which started after this incident's last one.
 func (in *Incident) hasNewBlocker(f *explain.Finding) bool {
-	was, is := in.chain, f.Blocking
+	was := in.chain
+	is := f.Blocking
 	if was == nil || is == nil || !is.Time.Add(-is.Longest).After(was.Time) {
 		return false
 	}
@@ -137,21 +143,38 @@ func (e episodes) observe(findings []explain.Finding, plain func() []explain.Fin
 		if f.Severity < explain.Warning {
 			continue
 		}
+
 		in := e.incidentFor(f, now)
 		if in == nil {
 			continue
 		}
 		if in.worsens(f) {
-			in.Title, in.Evidence, in.Next, in.Blocking, in.plain = f.Title, f.Evidence, f.Next, f.Blocking, plain()[i]
+			in.plain = plain()[i]
+			in.Title = f.Title
+			in.Evidence = f.Evidence
+			in.Next = f.Next
+			in.Blocking = f.Blocking
 			if in.Digest != f.Digest {
-				in.Statistics, in.Plan = nil, nil
+				in.Statistics = nil
+				in.Plan = nil
 			}
-			in.User, in.Application, in.Digest = f.User, f.Application, f.Digest
-			in.Advice, in.Cause, in.ChainLines = f.Advice, f.Cause, f.ChainLines
-			in.Charged, in.Unexplained, in.Harm = f.Charged, f.Unexplained, f.Harm
+
+			in.User = f.User
+			in.Application = f.Application
+			in.Digest = f.Digest
+			in.Advice = f.Advice
+			in.Cause = f.Cause
+			in.ChainLines = f.ChainLines
+			in.Charged = f.Charged
+			in.Unexplained = f.Unexplained
+			in.Harm = f.Harm
 		}
+
 		in.Effects = slices.Compact(slices.Sorted(slices.Values(slices.Concat(in.Effects, f.Effects))))
-		in.Severity, in.Until, in.Seen, in.chain = max(in.Severity, f.Severity), f.Until, now, cmp.Or(f.Blocking, in.chain)
+		in.Severity = max(in.Severity, f.Severity)
+		in.Until = f.Until
+		in.Seen = now
+		in.chain = cmp.Or(f.Blocking, in.chain)
 		in.Latest = f.Latest
 	}
 	return e
@@ -182,17 +205,21 @@ func (e *episodes) incidentFor(f *explain.Finding, now time.Time) *Incident {
 		}
 		if in.hasNewBlocker(f) && in.Since.Sub(f.Since) < maxSplit {
 			in.Until = in.chain.Time.Add(time.Second)
-			fresh.Since, fresh.SinceAtLeast = f.Blocking.Time.Add(-f.Blocking.Longest), false
+			fresh.Since = f.Blocking.Time.Add(-f.Blocking.Longest)
+			fresh.SinceAtLeast = false
 			break
 		}
+
 		if !in.Until.IsZero() && !f.Until.IsZero() && (faded || !f.Until.After(in.Until)) {
 			return nil
 		}
 		return in
 	}
+
 	if faded {
 		return nil
 	}
+
 	*e = append(*e, fresh)
 	return &(*e)[len(*e)-1]
 }

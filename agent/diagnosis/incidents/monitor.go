@@ -54,13 +54,16 @@ func (m *Monitor) Update(_ context.Context, snap *state.Snapshot) {
 	if snap.Time.Sub(m.updated).Abs() < trend.Step {
 		return
 	}
+
 	m.updated = snap.Time
 	// The tracker of an absent instance is kept, so that its findings continue after a restart of the server.
 	maps.DeleteFunc(m.trackers, func(_ string, t *tracker) bool {
 		t.expire(snap.Time)
 		return t.empty()
 	})
-	latest, incidents, now := map[string]*state.Diagnosis{}, maps.Clone(*m.incidents.Load()), snap.Time.Round(0)
+	latest := map[string]*state.Diagnosis{}
+	incidents := maps.Clone(*m.incidents.Load())
+	now := snap.Time.Round(0)
 	m.expireInterruptions(now)
 	m.Baselines.expire(now)
 	m.Templates.expire(snap)
@@ -68,33 +71,41 @@ func (m *Monitor) Update(_ context.Context, snap *state.Snapshot) {
 	evidence := make(map[string]*explain.Evidence, len(snap.Instances))
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
-		s, t := m.schedules[in.ID], m.trackers[in.ID]
+		s := m.schedules[in.ID]
+		t := m.trackers[in.ID]
 		if s == nil {
 			s = &schedule{}
 		}
 		if t == nil {
 			t = newTracker()
 		}
+
 		kept := m.Baselines.Of(trendbook.KeyOf(&in.Instance))
-		schedules[in.ID], m.trackers[in.ID], evidence[in.ID] = s, t, m.evidenceOf(in, kept, now)
+		schedules[in.ID] = s
+		evidence[in.ID] = m.evidenceOf(in, kept, now)
+		m.trackers[in.ID] = t
 		conclusive := true
 		compared := m.Peers.comparisonOf(in.ID, snap.Time).latest != nil || kept != nil
 		outgrown := m.Templates.Outgrown(in, now)
 		if s.due(m.trends, in, now) || compared || outgrown != nil {
 			conclusive = m.diagnose(in, s, incidents, outgrown, snap.Time)
 		}
+
 		if conclusive || !t.empty() {
 			latest[in.ID] = t.diagnosis(explain.WithBaseline(evidence[in.ID].At(now), kept, now))
 			m.addEarlier(latest[in.ID], trendbook.KeyOf(&in.Instance), t.rules, now)
 		}
 	}
-	m.schedules, m.evidence = schedules, evidence
+
+	m.schedules = schedules
+	m.evidence = evidence
 	for key, e := range incidents {
 		incidents[key] = e.expire(now)
 		if len(incidents[key]) == 0 {
 			delete(incidents, key)
 		}
 	}
+
 	m.latest.Store(&latest)
 	m.incidents.Store(&incidents)
 }
@@ -107,15 +118,18 @@ func (m *Monitor) diagnose(
 	if err != nil {
 		return false // it has no history yet
 	}
+
 	h.Blocking = nil                                          // its command would end another session by the time an incident is read
 	h.Owner.Kubelet = h.Owner.Kubelet || h.Owner.Policy != "" // incidents are read with kubectl
 	h.Baseline = m.Baselines.Of(h.Key)
-	now, withPeers := at.Round(0), m.Peers.Judge(in.ID, at)
+	now := at.Round(0)
+	withPeers := m.Peers.Judge(in.ID, at)
 	diagnose := func(h trendbook.History) explain.Page {
 		page := explain.Explain(h, explain.Options{Now: now, Identify: true}).WithAnonymousNeighbors(in.Isolation)
 		return withPeers(page, &h).WithOutgrown(outgrown).WithRules(h.Rules)
 	}
-	page, gap := diagnose(h), m.interruptionOf(h.Key)
+	page := diagnose(h)
+	gap := m.interruptionOf(h.Key)
 	s.diagnosed(&h, &page, now)
 	measured := h.Points[len(h.Points)-1].End()
 	resumed := gap.bridge(page.Findings, incidents[h.Key], measured)
@@ -127,6 +141,7 @@ func (m *Monitor) diagnose(
 		m.recordProblems(in.ID, page.Findings, now)
 		m.Baselines.update(&h, page.Departure, now)
 	}
+
 	unconfirmed := explain.Adjust(gap.unconfirmed(measured), h.Rules)
 	m.trackers[in.ID].observe(append(unconfirmed, incidents[h.Key].withWorstTitles(page.Findings)...), h.Rules, at)
 	return isConclusive(&page)

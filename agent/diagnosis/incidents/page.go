@@ -19,7 +19,8 @@ const (
 // WithIncidents completes a page that ends now with the incidents of its window. By itself, a page has only the latest
 // episode of each rule, with times and evidence as coarse as its steps.
 func WithIncidents(p explain.Page, incidents []Incident) explain.Page {
-	p.Findings, incidents = slices.Clone(p.Findings), WithoutEffects(incidents)
+	p.Findings = slices.Clone(p.Findings)
+	incidents = WithoutEffects(incidents)
 	slices.Reverse(incidents)
 	for i := range p.Findings {
 		f := &p.Findings[i]
@@ -33,12 +34,15 @@ func WithIncidents(p explain.Page, incidents []Incident) explain.Page {
 		switch in := incidents[at]; {
 		case f.Kind == explain.KindNeighbor: // it has exact times, and may name the pod
 		case f.Until.IsZero():
-			f.Since, f.SinceAtLeast = in.Since, in.SinceAtLeast
+			f.Since = in.Since
+			f.SinceAtLeast = in.SinceAtLeast
 			if in.overshadows(f) {
 				in.lendWorst(f, "now")
 			}
 		case in.length() > longIncident:
-			f.Since, f.SinceAtLeast, f.Until = in.Since, in.SinceAtLeast, in.Until
+			f.Since = in.Since
+			f.SinceAtLeast = in.SinceAtLeast
+			f.Until = in.Until
 			in.lendWorst(f, "in this window")
 		default:
 			in.Until = cmp.Or(in.Until, f.Until)

@@ -18,8 +18,10 @@ func TestOngoingLockWaitsDoNotHideAnEndedBlocker(t *testing.T) {
 		Kind: explain.KindLock, Severity: explain.Critical, Since: start.Add(12 * time.Second), Until: start.Add(30 * time.Second),
 		Blocking: &state.Blocking{Time: start.Add(29 * time.Second), Waiting: 4, Chain: make([]state.ChainLink, 2)},
 	}
-	earlier, coarse := waits, blocker
-	earlier.Until, coarse.Severity = blocker.Until, explain.Warning
+	earlier := waits
+	coarse := blocker
+	earlier.Until = blocker.Until
+	coarse.Severity = explain.Warning
 	for name, tt := range map[string]struct{ page, stored []explain.Finding }{
 		"the page has both":      {[]explain.Finding{waits, coarse}, []explain.Finding{earlier, blocker}},
 		"the page has the waits": {[]explain.Finding{waits}, []explain.Finding{earlier, blocker}},

@@ -34,6 +34,7 @@ func (m *Monitor) recordProblems(id string, findings []explain.Finding, now time
 	if !slices.ContainsFunc(findings, matters) {
 		return
 	}
+
 	m.trends.Judge(id, now.Add(-maxBackdating), func(s *trend.Summary) trend.Judgment {
 		j := s.Judgment
 		for i := range findings {

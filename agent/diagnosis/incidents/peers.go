@@ -36,7 +36,9 @@ func (p *Peers) Set(byInstance map[string]*agentpb.ShardComparison, now time.Tim
 		}
 		next[id] = comparison{latest, c.first}
 	}
-	p.byInstance, p.expires = next, now.Add(comparisonLifetime)
+
+	p.byInstance = next
+	p.expires = now.Add(comparisonLifetime)
 }
 
 func (p *Peers) comparisonOf(id string, now time.Time) comparison {

@@ -14,11 +14,13 @@ import (
 )
 
 func TestAComparisonEndsWithoutTheController(t *testing.T) {
-	h, now := &trendbook.History{}, time.Now()
+	h := &trendbook.History{}
+	now := time.Now()
 	for age := time.Minute; age > 0; age -= trend.Step {
 		h.Points = append(h.Points,
 			trend.Summary{Start: now.Add(-age), Length: trend.Step, Statements: true, Total: trend.Counts{Calls: 9000}})
 	}
+
 	idle := &agentpb.ShardLoad{Length: 1, Waits: make([]float32, len(state.WaitClasses()))}
 	var peers Peers
 	found := func(after time.Duration) []explain.Finding {

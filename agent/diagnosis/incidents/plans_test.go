@@ -11,7 +11,9 @@ import (
 )
 
 func TestAnIncidentKeepsItsPlansUnlessTextsAreHidden(t *testing.T) {
-	now, lines, ddl := time.Now(), []string{"plan before: Index Scan"}, "CREATE INDEX ON t (a);"
+	now := time.Now()
+	lines := []string{"plan before: Index Scan"}
+	ddl := "CREATE INDEX ON t (a);"
 	m := &Monitor{Plans: func(string, string, time.Time) ([]string, string) { return lines, ddl }}
 	h := &trendbook.History{ID: "db"}
 	all := episodes{
@@ -19,7 +21,8 @@ func TestAnIncidentKeepsItsPlansUnlessTextsAreHidden(t *testing.T) {
 		{Finding: explain.Finding{Kind: explain.KindLock, Digest: "d"}, Seen: now},
 	}
 	m.recordPlans(all, h, now)
-	lines, ddl = []string{"after the fix"}, ""
+	lines = []string{"after the fix"}
+	ddl = ""
 	m.recordPlans(all, h, now)
 
 	require.Equal(t, []string{"plan before: Index Scan"}, all[0].Message().GetEvidence())

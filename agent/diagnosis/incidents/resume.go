@@ -21,7 +21,8 @@ const confirmAfter = trend.Step * 3 / 2
 
 // Stored completes an incident that was read from the history with its variant without texts.
 func (in Incident) Stored(plain Incident) Incident {
-	in.plain, in.chain = plain.Finding, in.Blocking
+	in.plain = plain.Finding
+	in.chain = in.Blocking
 	return in
 }
 
@@ -116,7 +117,8 @@ func (gap interruption) bridge(findings []explain.Finding, e episodes, measured 
 			f.Since = ordering.Latest(f.Since, gap.end)
 		default:
 			in := gap.active[at]
-			f.Since, f.SinceAtLeast = in.Since, in.SinceAtLeast
+			f.Since = in.Since
+			f.SinceAtLeast = in.SinceAtLeast
 			if !slices.ContainsFunc(e, func(known Incident) bool { return known.ID() == in.ID() }) {
 				e = append(slices.Clip(e), in)
 			}

@@ -25,7 +25,9 @@ func (s *schedule) due(trends *trendbook.Book, in *state.InstanceStatus, now tim
 	if s.baseline == nil {
 		return true
 	}
-	steps, current := trends.Since(in.ID, s.checked), trends.Progress(in.ID)
+
+	steps := trends.Since(in.ID, s.checked)
+	current := trends.Progress(in.ID)
 	departed := false
 	for i := range steps {
 		s.checked = steps[i].Start
@@ -33,6 +35,7 @@ func (s *schedule) due(trends *trendbook.Book, in *state.InstanceStatus, now tim
 			departed = true
 		}
 	}
+
 	// Rules can make a warning of any notice, and thresholds one of a calm step.
 	d := in.Declared
 	hasRules := d != nil && (d.FindingRules != "" || d.Alerting.Thresholds.Memory+d.Alerting.Thresholds.Connections > 0)

@@ -23,6 +23,7 @@ func TestACalmInstanceIsRarelyDiagnosed(t *testing.T) {
 			due++
 		}
 	}
+
 	require.Equal(t, 10, due)
 	require.Equal(t, []string{"unknown", "none"}, n.changes)
 }
@@ -48,7 +49,8 @@ func TestSkippingCalmStepsDelaysNoFinding(t *testing.T) {
 			require.NoError(t, err)
 			var intervals trendbook.Intervals
 			book := trendbook.NewBook()
-			skipping, eager := NewMonitor(book), NewMonitor(book)
+			skipping := NewMonitor(book)
+			eager := NewMonitor(book)
 			for i := range ticks {
 				snap := &ticks[i].Snapshot
 				intervals.Report(snap)

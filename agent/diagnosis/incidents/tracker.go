@@ -61,6 +61,7 @@ func (t *tracker) observe(findings []explain.Finding, rules state.FindingRules, 
 		if f.Severity < explain.Warning {
 			continue
 		}
+
 		x := t.byKind[f.Kind]
 		switch {
 		case x == nil:
@@ -69,21 +70,32 @@ func (t *tracker) observe(findings []explain.Finding, rules state.FindingRules, 
 			x = &tracked{Finding: state.Finding{Kind: f.Kind, Since: ordering.Latest(f.Since, x.Until)}, endDelay: recurringEndDelay}
 		}
 		if f.Severity > x.severity || seen.Sub(x.lastWorst) >= easeDelay {
-			x.severity, x.Severity, x.Title, x.Digest = f.Severity, f.Severity.String(), f.Title, f.Digest
+			x.severity = f.Severity
+			x.Severity = f.Severity.String()
+			x.Title = f.Title
+			x.Digest = f.Digest
 		}
+
 		if f.Severity == x.severity && seen.After(x.lastWorst) {
 			if seen.Minute() != x.lastWorst.Minute() { // each new title costs a write of the policy's status
-				x.Title, x.Digest = f.Title, f.Digest
+				x.Title = f.Title
+				x.Digest = f.Digest
 			}
 			x.lastWorst = seen
 		}
-		t.byKind[f.Kind], x.lastSeen, leading = x, ordering.Latest(x.lastSeen, seen), cmp.Or(leading, f.Kind)
+
+		t.byKind[f.Kind] = x
+		x.lastSeen = ordering.Latest(x.lastSeen, seen)
+		leading = cmp.Or(leading, f.Kind)
 	}
+
 	t.leading = cmp.Or(leading, t.leading)
 	t.markRecovered(findings)
 	for _, f := range findings {
 		for _, kind := range f.Effects {
-			reported := slices.ContainsFunc(findings, func(o explain.Finding) bool { return o.Kind == kind && o.Severity >= explain.Warning })
+			reported := slices.ContainsFunc(findings, func(o explain.Finding) bool {
+				return o.Kind == kind && o.Severity >= explain.Warning
+			})
 			replaced := !reported && f.Until.IsZero() && (f.Severity >= explain.Warning || f.Silenced)
 			if x := t.byKind[kind]; replaced && x != nil && x.endDelay == endDelay { // only once, so that it cannot flap
 				x.Until = x.lastSeen

@@ -19,6 +19,7 @@ func (m *Monitor) evidenceOf(in *state.InstanceStatus, kept *trend.Baseline, now
 			e.Add(in.Engine, &h.Points[i])
 		}
 	}
+
 	m.trends.Judge(in.ID, e.End(), func(s *trend.Summary) trend.Judgment {
 		e.Add(in.Engine, s)
 		return s.Judgment.Plus(e.Judgment(kept))
@@ -38,6 +39,7 @@ func (t *tracker) problem() string {
 			worst = x
 		}
 	}
+
 	if worst == nil {
 		return ""
 	}

@@ -55,6 +55,7 @@ func (l links) add(s *symptom.Symptom, all []*symptom.Symptom) {
 	for _, o := range others {
 		held += o.Holds[s.Account]
 	}
+
 	var found []link
 	for _, o := range others {
 		if share := o.Holds[s.Account] + max(0, 1-held)*s.Behind[o.Account]; share > 0 {
@@ -104,6 +105,7 @@ func Charge(all []*symptom.Symptom) (causes []Entry) {
 			causes = append(causes, Entry{Symptom: s})
 		}
 	}
+
 	for _, s := range all {
 		for i := range causes {
 			causes[i].Charged = causes[i].Charged.Plus(s.Loss, l.shareOf(s, causes[i].Symptom))
@@ -134,10 +136,12 @@ func (e *Entry) weigh(all []Entry) {
 			}
 		}
 	}
+
 	loss := e.Charged
 	if !e.Distinct && loss.Seconds < min(most, max(threshold.SecondLoad.Value(), threshold.SecondShare.Value()*most)) {
 		loss.Seconds = 0
 	}
+
 	c := e.Comparison
 	if slow := c.View.Slowdown; slow != nil && slow.Run.Overlaps(c.Run) { // a cause can be much older than its harm
 		c = slow

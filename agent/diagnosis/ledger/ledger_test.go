@@ -30,12 +30,24 @@ func TestCharges(t *testing.T) {
 		"a cycle":              {func(work, _, lock *s) { lock.Holds = symptom.Shares{"work": 1} }, "map[work:10]"},
 		"at another time":      {func(work, _, _ *s) { work.Run = period.Run{From: 5, To: 6} }, "map[cpu:10 work:0]"},
 		"the holder has ended": {func(work, _, _ *s) { work.Until = past }, "map[cpu:10 work:0]"},
-		"all have ended":       {func(work, cpu, lock *s) { work.Until, cpu.Until, lock.Until = past, past, past }, "map[work:10]"},
-		"an excused holder":    {func(work, _, _ *s) { work.Excused = true }, "map[cpu:10 work:0]"},
-		"of the same kind":     {func(work, cpu, _ *s) { work.Excused, cpu.Kind = true, work.Kind }, "map[work:10]"},
-		"of a vague symptom":   {func(work, cpu, _ *s) { work.Excused, cpu.Vague = true, true }, "map[work:10]"},
+		"all have ended": {func(work, cpu, lock *s) {
+			work.Until = past
+			cpu.Until = past
+			lock.Until = past
+		}, "map[work:10]"},
+		"an excused holder": {func(work, _, _ *s) { work.Excused = true }, "map[cpu:10 work:0]"},
+		"of the same kind": {func(work, cpu, _ *s) {
+			work.Excused = true
+			cpu.Kind = work.Kind
+		}, "map[work:10]"},
+		"of a vague symptom": {func(work, cpu, _ *s) {
+			work.Excused = true
+			cpu.Vague = true
+		}, "map[work:10]"},
 	} {
-		work, cpu, lock := waitOn("work", 0, symptom.Shares{"cpu": 1}), waitOn("cpu", 2, nil), waitOn("lock", 8, nil)
+		work := waitOn("work", 0, symptom.Shares{"cpu": 1})
+		cpu := waitOn("cpu", 2, nil)
+		lock := waitOn("lock", 8, nil)
 		lock.Behind = symptom.Shares{"cpu": 1}
 		c.change(work, cpu, lock)
 		charged := map[symptom.Account]float64{}
@@ -49,7 +61,9 @@ func TestCharges(t *testing.T) {
 func TestHarmIsRelativeToAConcurrentSlowdown(t *testing.T) {
 	for from, want := range []float64{0.5, 1} {
 		s := waitOn("errors", 0, nil)
-		s.Loss.Failures, s.Now.Length, s.Now.Total.Calls = 10, time.Second, 10
+		s.Loss.Failures = 10
+		s.Now.Length = time.Second
+		s.Now.Total.Calls = 10
 		s.View.Slowdown = &period.Comparison{Run: period.Run{From: from, To: 1}, Before: s.Before, Now: new(*s.Now)}
 		s.View.Slowdown.Now.Total.Calls = 20
 		assert.InDelta(t, want, Settle([]*symptom.Symptom{s})[0].Harm.Failed, 0)

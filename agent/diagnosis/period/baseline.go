@@ -137,6 +137,7 @@ func (c *Comparison) LostAgainstEarlierDays() (sessions float64) {
 		added := (d.Mean() - usual.Mean) * time.Duration(d.Timed())
 		sessions += c.Now.Load(min(added, d.Waits().RunQueue))
 	}
+
 	if !isNoticeable(sessions, CallRate(c.Now)) {
 		return 0
 	}

@@ -81,6 +81,7 @@ func (v *View) compare(r Run, n *Norm) *Comparison {
 			length += s.Length
 		}
 	}
+
 	slices.Reverse(calm)
 	c.Before = Merge(calm)
 	return c
@@ -139,6 +140,7 @@ func (c *Comparison) Events() (all []state.Change) {
 			}
 		}
 	}
+
 	slices.Reverse(all)
 	// A new plan is noticed only after it has slowed its statement, and settings are read once a minute.
 	const noticedWithin = time.Minute
@@ -149,6 +151,7 @@ func (c *Comparison) Events() (all []state.Change) {
 			}
 		}
 	}
+
 	return slices.DeleteFunc(all, func(e state.Change) bool {
 		return e.Kind == state.ChangeDDL && seen[state.Change{Detail: e.Detail, Digest: e.Digest}] > routine
 	})
@@ -161,7 +164,8 @@ func (c *Comparison) Sender(of ...string) (state.Session, float64) {
 	count := func(s *Step, weight float64) {
 		for _, x := range s.Sessions.Senders {
 			if slices.Contains(of, x.Of) {
-				x.Of, x.Count = "", int(weight*float64(x.Count))
+				x.Of = ""
+				x.Count = int(weight * float64(x.Count))
 				added = state.AddSender(added, x)
 			}
 		}
@@ -172,6 +176,7 @@ func (c *Comparison) Sender(of ...string) (state.Session, float64) {
 	for _, x := range added {
 		total += max(0, x.Count)
 	}
+
 	top := Largest(added, func(x *state.Sender) float64 { return float64(x.Count - 1) }) // one sample is chance
 	if share := Ratio(top.Count, total); share >= threshold.SenderShare.Value() && top.User+top.Application != "" {
 		return state.Session{User: top.User, Application: top.Application}, share

@@ -40,12 +40,14 @@ func (v *View) ChangeText(e state.Change) string {
 // Arrivals returns the statements that were new or wrote unusually many rows around a time, the writes first.
 func (v *View) Arrivals(at time.Time) []state.Change {
 	var writes, added []state.Change
-	seen, bulkSteps := map[string]bool{}, map[string]int{}
+	seen := map[string]bool{}
+	bulkSteps := map[string]int{}
 	for i := range v.Steps {
 		s := &v.Steps[i]
 		if s.Start.Sub(at) > trend.Step {
 			break
 		}
+
 		near := at.Sub(s.End()) < threshold.EventAge.Time()
 		for j := range s.Digests {
 			d := &s.Digests[j]
@@ -53,19 +55,23 @@ func (v *View) Arrivals(at time.Time) []state.Change {
 			if bulk {
 				bulkSteps[d.ID]++
 			}
+
 			e := state.Change{Time: s.End(), Digest: d.ID}
 			switch {
 			case !near || state.IsSpecialDigest(d.ID) || d.Operation == "ddl":
 			case bulk && bulkSteps[d.ID] == 1 && i > 0:
-				e.Kind, e.Detail = ChangeWrite, fmt.Sprintf("%d rows by digest %s", d.Rows, d.ID)
+				e.Kind = ChangeWrite
+				e.Detail = fmt.Sprintf("%d rows by digest %s", d.Rows, d.ID)
 				writes = append(writes, e)
 			case !seen[d.ID] && v.History.IsNew(d.ID, s.Start):
-				e.Kind, e.Detail = ChangeStatement, "first call of digest "+d.ID
+				e.Kind = ChangeStatement
+				e.Detail = "first call of digest " + d.ID
 				added = append(added, e)
 			}
 			seen[d.ID] = true
 		}
 	}
+
 	all := append(writes, added...)
 	return all[:min(len(all), maxArrivals)]
 }
@@ -73,14 +79,17 @@ func (v *View) Arrivals(at time.Time) []state.Change {
 // Touches reports whether DDL or a write changes a table of a digest. So does DDL on an existing object whose table is
 // unknown. It is false if a text is missing, because the rest would be a guess.
 func (v *View) Touches(e state.Change, digest string) bool {
-	text, changes := cmp.Or(v.History.Texts[e.Digest], e.Detail), sqltext.Writes
+	text := cmp.Or(v.History.Texts[e.Digest], e.Detail)
+	changes := sqltext.Writes
 	if e.Kind == state.ChangeDDL {
 		changes = sqltext.Defines
 	}
+
 	changed := slices.DeleteFunc(v.usesOf(text), func(u sqltext.TableUse) bool { return u.Does&changes == 0 })
 	if len(changed) == 0 {
 		return e.Kind == state.ChangeDDL && v.isSQL() && changesExisting.MatchString(text)
 	}
+
 	for _, u := range v.usesOf(v.History.Texts[digest]) {
 		// Either name can be folded.
 		if slices.ContainsFunc(changed, func(c sqltext.TableUse) bool { return u.Matches(c.Name) || c.Matches(u.Name) }) {

@@ -101,7 +101,8 @@ func (n *Norm) Failures() Metric {
 	}
 	return func(s *Step) float64 {
 		duplicates := len(s.Codes) > 0 && slices.Contains(duplicateKeys, s.Codes[0].Code)
-		added, unlisted := 0.0, s.Rate(s.Total.Errors)
+		added := 0.0
+		unlisted := s.Rate(s.Total.Errors)
 		for i := range s.Digests {
 			d := &s.Digests[i]
 			if state.IsSpecialDigest(d.ID) {
@@ -112,6 +113,7 @@ func (n *Norm) Failures() Metric {
 				added += beyond(s.Rate(d.Errors), h.errors*s.Rate(d.Calls))
 			}
 		}
+
 		expected := usual * CallRate(s)
 		return min(added+beyond(unlisted, expected), s.Rate(s.Total.Errors)-expected)
 	}

@@ -55,7 +55,9 @@ func mixed(s *Step) *trend.DigestSummary {
 			rest.ID = cmp.Or(rest.ID, d.ID)
 		}
 	}
-	rest.ID, rest.Time = cmp.Or(rest.ID, state.DigestOther), load
+
+	rest.ID = cmp.Or(rest.ID, state.DigestOther)
+	rest.Time = load
 	return rest
 }
 
@@ -71,11 +73,13 @@ func (k *clock) usualWork(s *Step) (all []Delay) {
 		if d.Operation == "insert" { // an import can have the digest of a single row
 			mean *= max(1, Ratio(Ratio(d.Rows, d.Calls), h.rows))
 		}
+
 		if mean > 0 && !state.IsSpecialDigest(d.ID) {
 			running := float64(countRunning(s, d.ID))
 			all = append(all, Delay{DigestSummary: d, Expected: Seconds(mean * (float64(d.Timed()) + running))})
 		}
 	}
+
 	// A few long calls raise the mean of a mix, and may be a new job or wait by design. They change neither the rate
 	// nor the percentiles.
 	if k.hasFewer(s) || s.P99.Seconds() > threshold.SlowFactor.Value()*k.p99 {
@@ -111,9 +115,11 @@ func (k *clock) standIn(s *Step, d *trend.DigestSummary) float64 {
 	for id, h := range k.allHabits() {
 		gone := s.Digest(id) == nil && len(s.Digests) < trend.StepDigests
 		if gone && !state.IsSpecialDigest(id) && h.presence > k.quantile && 2*h.rate >= s.Rate(d.Calls) {
-			awaited, mean = true, max(mean, h.mean)
+			awaited = true
+			mean = max(mean, h.mean)
 		}
 	}
+
 	if awaited && s.Rate(d.Calls) >= 1 || k.holdsClients(s, d) {
 		return mean + threshold.HeavyCall.Value()
 	}
@@ -147,12 +153,14 @@ func (k *clock) lost(s *Step) float64 {
 	var lost, expected, doubled float64
 	var noticed bool
 	for _, d := range k.usualWork(s) {
-		actual, usual := s.Load(d.Active()), s.Load(d.Expected)
+		actual := s.Load(d.Active())
+		usual := s.Load(d.Expected)
 		lost += max(0, actual-usual)
 		expected += usual
 		if actual >= threshold.LateFactor.Value()*usual {
 			doubled += actual - usual
 		}
+
 		// A busy node delays single statements at random, so a wait for a CPU must show in all of them together.
 		own := actual - s.Load(d.Waits().RunQueue+d.Waits().Queued)
 		noticed = noticed || own >= threshold.SlowFactor.Value()*usual && isNoticeable(own-usual, s.Rate(d.Timed()))
@@ -161,6 +169,7 @@ func (k *clock) lost(s *Step) float64 {
 		noticed = noticed || s.Load(d.Waits().CPU) >= max(least, threshold.ToleratedFactor.Value()*usual)
 		noticed = noticed || k.isStillLate(d) || k.schemaChanged && hasWorsePlan(s, d)
 	}
+
 	crowded := lost >= max(threshold.BusyLoad.Value(), (threshold.BusyFactor.Value()-1)*expected)
 	if noticed || crowded || isNoticeable(doubled, CallRate(s)) {
 		return lost
@@ -234,14 +243,17 @@ func (v *View) findSlowdown() *Comparison {
 			k = itsClock
 		}
 	}
+
 	if c == nil {
 		return nil
 	}
+
 	// A far milder start, such as noise from the node, is not part of the incident.
 	const mild = 0.1
 	for typical := k.lost(c.Now); c.Run.From < c.Run.To && k.lost(&v.Steps[c.Run.From]) < mild*typical; {
 		c.Run.From++
 	}
+
 	c.Run.From = k.firstWithCause(c)
 	c.date()
 	// While it lasts, its cause can change.
@@ -249,6 +261,7 @@ func (v *View) findSlowdown() *Comparison {
 	for c.Until.IsZero() && from < c.Run.To && v.Length(Run{from + 1, c.Run.To}) >= time.Minute {
 		from++
 	}
+
 	c.Now = Merge(v.Steps[from : c.Run.To+1])
 	for _, d := range k.usualWork(c.Now) {
 		if d.Active() > d.Expected {

@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	lowerQuartile, median = 0.25, 0.5
+	lowerQuartile = 0.25
+	median        = 0.5
 	// minBaseline is the shortest history that shows what is usual: three steps.
 	minBaseline = trend.Step * 5 / 2
 	idleRate    = trend.MinUsualRate
@@ -60,6 +61,7 @@ func quantile(all []sample, q float64) float64 {
 	for _, s := range all {
 		rest += q * s.weight
 	}
+
 	for _, s := range all {
 		rest -= s.weight
 		if rest <= 0 {
@@ -143,7 +145,8 @@ func (n *Norm) allHabits() map[string]*habit {
 
 // learn returns the habit of a digest that is first listed in the given step.
 func (n *Norm) learn(first *trend.DigestSummary, from int) *habit {
-	means, errors := make([]sample, 0, len(n.steps)-from), make([]sample, 0, len(n.steps)-from)
+	means := make([]sample, 0, len(n.steps)-from)
+	errors := make([]sample, 0, len(n.steps)-from)
 	var listed Step
 	for _, s := range n.steps[from:] {
 		if d := s.Digest(first.ID); d != nil && d.Timed() > 0 {
@@ -154,17 +157,21 @@ func (n *Norm) learn(first *trend.DigestSummary, from int) *habit {
 			listed.Total.Rows += d.Rows
 		}
 	}
+
 	h := &habit{presence: Ratio(listed.Length, n.length), rate: CallRate(&listed)}
 	h.rows = Ratio(listed.Total.Rows, listed.Total.Calls)
 	if listed.Length >= minBaseline {
-		h.mean, h.errors = quantile(means, n.quantile), quantile(errors, n.quantile)
+		h.mean = quantile(means, n.quantile)
+		h.errors = quantile(errors, n.quantile)
 	}
 	if h.presence < steadyShare { // it may be listed only when it is slow or fails
-		h.mean, h.young = cmp.Or(earlierMean(first), h.mean), first.BeforeCalls == 0
+		h.mean = cmp.Or(earlierMean(first), h.mean)
+		h.young = first.BeforeCalls == 0
 		if n.quantile < median {
 			h.errors = 0
 		}
 	}
+
 	job := h.young && h.presence < median && listed.Length < referencePeriod
 	if h.mean >= jobCall.Seconds() && (job || polls(first)) {
 		h.mean = 0

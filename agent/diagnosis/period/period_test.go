@@ -24,7 +24,8 @@ func viewOf(pattern string, change func(i int, s *Step)) *View {
 	h := &trendbook.History{Engine: string(state.MySQL)}
 	for i, c := range pattern {
 		s := Step{Start: end.Add(time.Duration(i-len(pattern)) * trend.Step), Length: trend.Step, Statements: true}
-		s.Total.Calls, s.Activity.Deadlocks = 1000, uint64(max(0, c-'0'))
+		s.Total.Calls = 1000
+		s.Activity.Deadlocks = uint64(max(0, c-'0'))
 		if change != nil {
 			change(i, &s)
 		}
@@ -98,7 +99,8 @@ func TestWhatIsUsualWork(t *testing.T) {
 		"too few calls":                 {20, 1, 2, false},
 	} {
 		d := trend.DigestSummary{ID: "d", Operation: "select", BeforeCalls: c.earlier, BeforeBusy: second}
-		d.Calls, d.Busy = 1, second
+		d.Calls = 1
+		d.Busy = second
 		v := viewOf(strings.Repeat(".", c.steps), func(i int, s *Step) {
 			if i >= c.steps-c.listed {
 				s.Digests = []trend.DigestSummary{d}
@@ -109,7 +111,11 @@ func TestWhatIsUsualWork(t *testing.T) {
 }
 
 func TestServerWaits(t *testing.T) {
-	for wait, want := range map[string]locktree.Family{"row lock": locktree.Standby, "commit": locktree.Standby, "LWLock:X": locktree.Latch} {
+	for wait, want := range map[string]locktree.Family{
+		"row lock": locktree.Standby,
+		"commit":   locktree.Standby,
+		"LWLock:X": locktree.Latch,
+	} {
 		s := &Step{Length: second, NamedLoad: []state.NamedLoad{
 			{Dimension: state.LoadByWait, Name: wait, Time: 9 * second},
 			{Dimension: state.LoadByWait, Name: "IPC:SyncRep", Time: second},
@@ -117,6 +123,7 @@ func TestServerWaits(t *testing.T) {
 		}}
 		assert.Equal(t, want, ServerWaitsOf(s).Family, wait)
 	}
+
 	running := []state.RunningStatement{{Age: time.Minute}, {Age: time.Minute, Blocked: true}, {Age: second}}
 	assert.InDelta(t, 1, Waiters(&Step{Running: running}), 0)
 }
@@ -124,7 +131,8 @@ func TestServerWaits(t *testing.T) {
 func TestCompleteTimes(t *testing.T) {
 	load := state.TimeSplit{Unattributed: 9 * second}
 	s := Step{Length: second, LoadSplit: load, CPU: trend.Meter{Known: true, Total: second}}
-	s.Digests, s.Waits[trend.Throttled].Total = []trend.DigestSummary{{Load: &load}}, second
+	s.Digests = []trend.DigestSummary{{Load: &load}}
+	s.Waits[trend.Throttled].Total = second
 	completeTimes(&s)
 	assert.Equal(t, state.TimeSplit{CPU: second, RunQueue: 8 * second}, s.Digests[0].Waits())
 	assert.Equal(t, 9*second, load.Unattributed, "the history is shared")
@@ -155,7 +163,8 @@ func TestUnreadErrors(t *testing.T) {
 			if i == 0 {
 				s.Total.Errors = c.sampled
 			} else {
-				s.Unread, s.Reported = c.unread, c.reported
+				s.Unread = c.unread
+				s.Reported = c.reported
 			}
 		})
 		assert.Equal(t, c.want, v.Steps[1].Total.Errors, name)
@@ -207,7 +216,8 @@ func TestStandingWaits(t *testing.T) {
 			if c.grows {
 				load.Asleep *= time.Duration(i + 1)
 			}
-			s.Total.Unfinished, s.Running = load.Total(), []state.RunningStatement{{Digest: c.id}}
+			s.Total.Unfinished = load.Total()
+			s.Running = []state.RunningStatement{{Digest: c.id}}
 			s.Digests = []trend.DigestSummary{{ID: c.id, Operation: c.operation, Load: &load}}
 			s.Digests[0].Unfinished = load.Total()
 		})
@@ -274,6 +284,7 @@ func TestTouches(t *testing.T) {
 	} {
 		assert.Equal(t, want, touches(state.ChangeDDL, text), text)
 	}
+
 	assert.True(t, touches(ChangeWrite, "delete from ledger_? where a < ?"))
 	assert.False(t, touches(ChangeWrite, "insert into archive select * from person"))
 }

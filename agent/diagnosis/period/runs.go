@@ -36,7 +36,9 @@ func (v *View) findRun(oldest int, least time.Duration, met Condition) (Run, boo
 		if !met(&v.Steps[to]) {
 			continue
 		}
-		r, length := Run{to, to}, v.Steps[to].Length
+
+		r := Run{to, to}
+		length := v.Steps[to].Length
 		for i := to - 1; i >= max(oldest, r.From-2) && v.continues(i+1); i-- {
 			if met(&v.Steps[i]) {
 				r.From = i
@@ -74,6 +76,7 @@ func (v *View) Change(unusual func(*Norm) Condition) *Comparison {
 	if kept != nil && kept.Until.IsZero() {
 		return kept
 	}
+
 	for _, guess := range v.norms {
 		r, ok := v.findRun(0, threshold.MinDuration.Time(), unusual(guess))
 		if !ok {
@@ -86,6 +89,7 @@ func (v *View) Change(unusual func(*Norm) Condition) *Comparison {
 			}
 		}
 	}
+
 	if kept != nil {
 		return kept
 	}
@@ -122,7 +126,10 @@ func (v *View) findBurst(level Metric) (Run, bool) {
 		if level(&v.Steps[to]) < 1 {
 			continue
 		}
-		r, amount, pause := Run{to, to}, 0.0, time.Duration(0)
+
+		r := Run{to, to}
+		amount := 0.0
+		pause := time.Duration(0)
 		for i := to; i >= 0 && v.Steps[r.From].Start.Sub(v.Steps[i].End()) <= maxPause; i-- {
 			if s := &v.Steps[i]; level(s) >= 1 {
 				pause = max(pause, v.Steps[r.From].Start.Sub(s.End()))
@@ -130,6 +137,7 @@ func (v *View) findBurst(level Metric) (Run, bool) {
 				r.From = i
 			}
 		}
+
 		// One moment can fall into two steps.
 		if amount >= time.Minute.Seconds() && v.Length(r) > minBaseline {
 			if v.Steps[v.Last()].Start.Sub(v.Steps[to].End()) <= pause {

@@ -18,6 +18,7 @@ func (v *View) isStanding(id string) bool {
 	if v.kept != nil && v.kept.wasPrompt(id) {
 		return false
 	}
+
 	var elected bool
 	var prompt uint64
 	var asleep, serving time.Duration
@@ -34,6 +35,7 @@ func (v *View) isStanding(id string) bool {
 		if d.BeforeBusy.Seconds() < float64(d.BeforeCalls) { // it may have been too fast to be listed
 			prompt = max(prompt, d.BeforeCalls)
 		}
+
 		if d.Mean() < time.Second {
 			prompt += d.Timed()
 		}
@@ -44,6 +46,7 @@ func (v *View) isStanding(id string) bool {
 			}
 		}
 	}
+
 	habitual := asleep >= max(serving*2/3, time.Minute) && load < firstLoad+1
 	return !state.IsSpecialDigest(id) && max(float64(prompt), load) < threshold.StandingSessions.Value() && (elected || habitual)
 }
@@ -73,6 +76,7 @@ func (v *View) removeStandingWaits() {
 			examine(id)
 		}
 	}
+
 	v.Steps = v.Steps[:v.Last()]
 	// Inside TLS, or for a wait that is older than the agent, the only sign of harm is a fall in the calls.
 	standing[""] = CallRate(&v.Steps[v.Last()]) >= newNorm(v.Steps, median).Rate()/2
@@ -80,9 +84,11 @@ func (v *View) removeStandingWaits() {
 	v.Standing = Run{v.Last(), -1}
 	for i := range v.Steps {
 		if n := removeStanding(&v.Steps[i], standing); n > 0 {
-			v.Standing, v.StandingSessions = Run{min(v.Standing.From, i), i}, n
+			v.Standing = Run{min(v.Standing.From, i), i}
+			v.StandingSessions = n
 		}
 	}
+
 	removeStanding(&v.Current, standing)
 	v.Blocking = withoutStanding(v.Blocking, standing)
 }
@@ -98,6 +104,7 @@ func removeStanding(s *Step, standing map[string]bool) (sessions int) {
 			unnamed++
 		}
 	}
+
 	running := slices.DeleteFunc(slices.Clone(s.Running), func(r state.RunningStatement) bool {
 		if state.IsSpecialDigest(r.Digest) {
 			unnamed--
@@ -109,19 +116,25 @@ func removeStanding(s *Step, standing map[string]bool) (sessions int) {
 	if sessions == 0 {
 		return 0
 	}
-	s.Running, s.InFlight, s.OldestInFlight = running, max(0, s.InFlight-sessions), 0
+
+	s.Running = running
+	s.InFlight = max(0, s.InFlight-sessions)
+	s.OldestInFlight = 0
 	if len(running) > 0 {
 		s.OldestInFlight = running[0].Age
 	}
+
 	s.Sessions.Blocking = withoutStanding(s.Sessions.Blocking, standing)
 	s.NamedLoad = slices.DeleteFunc(slices.Clone(s.NamedLoad), func(l state.NamedLoad) bool {
 		return l.Dimension == state.LoadByWait && locktree.FamilyOf(l.Name) == locktree.Advisory
 	})
 	s.Digests = slices.DeleteFunc(slices.Clone(s.Digests), func(d trend.DigestSummary) bool {
 		if standing[d.ID] {
-			s.Total.Busy, s.Total.Unfinished = max(0, s.Total.Busy-d.Busy), s.Total.Unfinished-d.Unfinished
+			s.Total.Busy = max(0, s.Total.Busy-d.Busy)
+			s.Total.Unfinished = s.Total.Unfinished - d.Unfinished
 			s.Total.Abandoned -= min(s.Total.Abandoned, d.Abandoned)
-			s.Total.Time, s.LoadSplit = s.Total.Time.Minus(d.Time), s.LoadSplit.Minus(d.Waits())
+			s.Total.Time = s.Total.Time.Minus(d.Time)
+			s.LoadSplit = s.LoadSplit.Minus(d.Waits())
 		}
 		return standing[d.ID]
 	})
@@ -133,6 +146,7 @@ func withoutStanding(b *state.Blocking, standing map[string]bool) *state.Blockin
 	if b == nil {
 		return nil
 	}
+
 	kept := state.Blocking{Time: b.Time, Guess: b.Guess, Waiting: b.Waiting}
 	for _, tree := range locktree.Trees(b.Chain) {
 		if len(tree) > 1 && !slices.ContainsFunc(tree[1:], func(l state.ChainLink) bool {
@@ -146,6 +160,7 @@ func withoutStanding(b *state.Blocking, standing map[string]bool) *state.Blockin
 			kept.Longest = min(b.Longest, max(kept.Longest, l.Age))
 		}
 	}
+
 	switch len(kept.Chain) {
 	case 0:
 		return nil

@@ -13,7 +13,10 @@ import (
 )
 
 // These minimums keep a single error from being multiplied.
-const minSampledCalls, minSampledErrors = 1000, 5
+const (
+	minSampledCalls  = 1000
+	minSampledErrors = 5
+)
 
 // removeBlockingReads removes the sleep of unread requests for the engines whose idle clients wait in a request, as
 // with BLPOP, change streams and the monitors of MongoDB's drivers. It keeps what the server confirms.
@@ -22,35 +25,43 @@ func (v *View) removeBlockingReads(s *Step) {
 	if wire != state.WireRedis && wire != state.WireMongoDB || ServerWaitsOf(s).Family != locktree.NoFamily {
 		return
 	}
+
 	working := cmp.Or(s.Sessions.Unread, &state.Session{}).Age
 	running := slices.DeleteFunc(slices.Clone(s.Running), func(r state.RunningStatement) bool {
 		return r.Digest == state.DigestTLS && !r.Blocked && (r.Age-working).Abs() >= time.Second
 	})
 	if len(running) < len(s.Running) || IsMostlyEncrypted(s) {
-		s.Running, s.InFlight, s.OldestInFlight = running, max(len(running), s.Blocked), 0
+		s.Running = running
+		s.InFlight = max(len(running), s.Blocked)
+		s.OldestInFlight = 0
 		if len(running) > 0 {
 			s.OldestInFlight = running[0].Age
 		}
 		s.OldestAtWork = min(s.OldestAtWork, s.OldestInFlight)
 	}
+
 	if s.Digest(state.DigestTLS) == nil {
 		return
 	}
+
 	s.Digests = slices.Clone(s.Digests)
 	d := s.Digest(state.DigestTLS)
 	idle := state.TimeSplit{Asleep: d.Time.Asleep, Unattributed: d.Time.Unattributed}
 	// A blocked Redis client is also charged the thread's work for others.
 	if wire == state.WireRedis && idle.Total() > s.Length/2 {
-		idle.CPU, idle.RunQueue = d.Time.CPU, d.Time.RunQueue
+		idle.CPU = d.Time.CPU
+		idle.RunQueue = d.Time.RunQueue
 	}
 	if d.Load != nil {
 		d.Load = new(d.Load.Minus(idle))
 	}
+
 	s.LoadSplit = s.LoadSplit.Minus(idle)
 	s.Total.Abandoned -= min(s.Total.Abandoned, d.Abandoned) // a worker that stops leaves its request behind
 	d.Abandoned = 0
 	for _, c := range []*trend.Counts{&s.Total, &d.Counts} {
-		c.Busy, c.Time = max(0, c.Busy-idle.Total()), c.Time.Minus(idle)
+		c.Busy = max(0, c.Busy-idle.Total())
+		c.Time = c.Time.Minus(idle)
 	}
 }
 
@@ -80,6 +91,7 @@ func (v *View) addUnreadErrors() {
 		if read(s) >= max(minSampledCalls, state.UnreadLimit*float64(s.Total.Calls)) || v.afterGap(i) {
 			sample = *s
 		}
+
 		switch {
 		case v.HasReportedErrors(s):
 			if s.Reported.Count > s.Total.Errors {
@@ -90,7 +102,8 @@ func (v *View) addUnreadErrors() {
 			}
 		case s.Unread.Paused > 0 && sample.Total.Errors >= minSampledErrors && read(&sample) > 0:
 			factor := float64(s.Total.Calls) / read(&sample)
-			s.Total.Errors, s.Codes = uint64(factor*float64(sample.Total.Errors)), slices.Clone(sample.Codes)
+			s.Total.Errors = uint64(factor * float64(sample.Total.Errors))
+			s.Codes = slices.Clone(sample.Codes)
 			for j := range s.Codes {
 				s.Codes[j].Count = uint64(factor * float64(s.Codes[j].Count))
 			}
@@ -141,6 +154,7 @@ func (c *Comparison) addedLoad(dimension string) (name string, share float64) {
 	for _, load := range added {
 		total += max(0, load)
 	}
+
 	delete(added, state.LoadUnknown)
 	delete(added, state.LoadOther)
 	for name, load := range added {

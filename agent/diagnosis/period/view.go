@@ -55,6 +55,7 @@ func NewView(h *trendbook.History, from, to time.Time) *View {
 			v.Steps = append(v.Steps, h.Points[i])
 		}
 	}
+
 	v.First = len(v.Steps)
 	for v.First > 0 && v.Steps[v.First-1].End().After(from) {
 		v.First--
@@ -65,10 +66,12 @@ func NewView(h *trendbook.History, from, to time.Time) *View {
 	if start := v.Steps[v.First].Start; start.After(from) {
 		v.From = start
 	}
+
 	v.kept = keptBaselineOf(v)
 	if v.kept != nil {
 		v.History = v.kept.history(h)
 	}
+
 	v.prepareCounts()
 	v.Window = *Merge(v.Steps[v.First:]) // it is shown, so it has no estimated times
 	v.completeTimes()
@@ -141,10 +144,12 @@ func Digest(s *Step, id string) *trend.DigestSummary {
 
 // Largest returns the element with the highest value above zero, or else a zero element.
 func Largest[T any](all []T, value func(*T) float64) *T {
-	top, most := new(T), 0.0
+	top := new(T)
+	most := 0.0
 	for i := range all {
 		if x := value(&all[i]); x > most {
-			top, most = &all[i], x
+			top = &all[i]
+			most = x
 		}
 	}
 	return top

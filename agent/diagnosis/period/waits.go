@@ -19,19 +19,25 @@ func completeTimes(s *Step) {
 	if s.Activity.LoginTime > 0 { // logins are in the split, but not among the calls
 		d := Digest(s, state.DigestNone)
 		logins := d.Time.Scaled(min(d.Busy, s.Activity.LoginTime))
-		s.Total.Time, s.LoadSplit = s.Total.Time.Minus(logins), s.LoadSplit.Minus(logins)
+		s.Total.Time = s.Total.Time.Minus(logins)
+		s.LoadSplit = s.LoadSplit.Minus(logins)
 	}
+
 	addUncounted(s)
-	queued, unknown := s.Interval().QueuedForCPU(), estimateUnattributed(s)
+	queued := s.Interval().QueuedForCPU()
+	unknown := estimateUnattributed(s)
 	if queued == 0 && s.LoadSplit.Unattributed <= s.LoadSplit.Total()/100 {
 		return // it is not worth a copy of the digests
 	}
+
 	complete := func(t state.TimeSplit) state.TimeSplit {
 		estimate := unknown.Scaled(t.Unattributed)
 		t.Unattributed = 0
 		return t.Plus(estimate).WithQueuedForCPU(queued)
 	}
-	s.Total.Time, s.LoadSplit, s.Digests = complete(s.Total.Time), complete(s.LoadSplit), slices.Clone(s.Digests)
+	s.Total.Time = complete(s.Total.Time)
+	s.LoadSplit = complete(s.LoadSplit)
+	s.Digests = slices.Clone(s.Digests)
 	for i := range s.Digests {
 		d := &s.Digests[i]
 		d.Time = complete(d.Time)
@@ -51,7 +57,8 @@ func estimateUnattributed(s *Step) state.TimeSplit {
 	}.Minus(known)
 	counted.Unattributed = max(0, known.Unattributed-counted.Total())
 	if whole := s.Interval(); whole.Saturated() || whole.Throttled() { // the server then queues work itself
-		counted.RunQueue, counted.Unattributed = counted.RunQueue+counted.Unattributed, 0
+		counted.RunQueue = counted.RunQueue + counted.Unattributed
+		counted.Unattributed = 0
 	}
 	return counted
 }
@@ -63,6 +70,7 @@ func addUncounted(s *Step) {
 	if !unsplit && len(s.Running) == 0 {
 		return
 	}
+
 	s.Digests = slices.Clone(s.Digests)
 	if unsplit {
 		s.LoadSplit.Unattributed = max(0, s.Total.Active())
@@ -70,6 +78,7 @@ func addUncounted(s *Step) {
 			s.Digests[i].Time = s.Digests[i].Time.Scaled(max(0, s.Digests[i].Active()))
 		}
 	}
+
 	counted := func(r state.RunningStatement) bool { return Digest(s, r.Digest).Load != nil }
 	for _, r := range slices.DeleteFunc(slices.Clone(s.Running), counted) {
 		age := min(r.Age, s.Length)
@@ -81,9 +90,12 @@ func addUncounted(s *Step) {
 		if s.Digest(r.Digest) == nil {
 			s.Digests = append(s.Digests, trend.DigestSummary{ID: r.Digest, Operation: r.Operation})
 		}
+
 		d := s.Digest(r.Digest)
-		d.Load, d.Unfinished = new(d.Waits().Plus(added)), d.Unfinished+age
-		s.LoadSplit, s.Total.Unfinished = s.LoadSplit.Plus(added), s.Total.Unfinished+age
+		d.Load = new(d.Waits().Plus(added))
+		d.Unfinished = d.Unfinished + age
+		s.LoadSplit = s.LoadSplit.Plus(added)
+		s.Total.Unfinished = s.Total.Unfinished + age
 	}
 }
 
@@ -106,10 +118,12 @@ func ServerWaitsOf(s *Step) (w ServerWaits) {
 			w.Events = append(w.Events, l)
 			loads[f] += s.Load(l.Time)
 			if loads[f] > w.Load {
-				w.Family, w.Load = f, loads[f]
+				w.Family = f
+				w.Load = loads[f]
 			}
 		}
 	}
+
 	// A commit keeps its locks while it waits. In a group commit, only the leader shows what it waits for.
 	queued := w.Family == locktree.RowLock || w.Family == locktree.Commit
 	if queued && loads[locktree.Standby] >= min(w.Load/2, threshold.BusyLoad.Value()) {

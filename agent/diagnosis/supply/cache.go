@@ -20,7 +20,8 @@ const (
 type lookups struct{ requests, misses, calls float64 }
 
 func (l lookups) plus(p *trend.Summary) lookups {
-	hits, misses := float64(p.Activity.CacheHits), float64(p.Activity.CacheMisses)
+	hits := float64(p.Activity.CacheHits)
+	misses := float64(p.Activity.CacheMisses)
 	return lookups{l.requests + hits + misses, l.misses + misses, l.calls + float64(p.Total.Calls)}
 }
 
@@ -38,6 +39,7 @@ func (s series) outgrown() (Shortage, bool) {
 	if !ok {
 		return Shortage{}, false
 	}
+
 	var before, during lookups
 	for i := range s.points[:r.to+1] {
 		switch p := &s.points[i]; {
@@ -49,8 +51,10 @@ func (s series) outgrown() (Shortage, bool) {
 			during = during.plus(p)
 		}
 	}
+
 	found := s.atLimit(r)
-	found.Misses, found.UsualMisses = during.missShare(), before.missShare()
+	found.Misses = during.missShare()
+	found.UsualMisses = before.missShare()
 	return found, during.perCall() <= changeFactor*before.perCall()
 }
 

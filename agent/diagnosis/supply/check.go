@@ -75,11 +75,13 @@ func Check(t state.AlertThresholds, engine state.Engine, points []trend.Summary,
 		e := &table[i]
 		if e.kind == state.SupplyConnections && t.Connections > 0 {
 			e = new(*e)
-			e.low, e.forecast = t.Connections, max(e.forecast, t.Connections)
+			e.low = t.Connections
+			e.forecast = max(e.forecast, t.Connections)
 		}
 		if e.of != nil && !slices.Contains(e.of, family) {
 			continue
 		}
+
 		names := namesOf(e.kind, points[first:])
 		for _, name := range names {
 			s := series{e, name, points, first}
@@ -91,6 +93,7 @@ func Check(t state.AlertThresholds, engine state.Engine, points []trend.Summary,
 			r.add(series{e, "", points, first})
 		}
 	}
+
 	// The memory of Redis is of one kind or the other.
 	evicts := slices.ContainsFunc(r.Rows, func(row Row) bool { return row.Kind == state.SupplyKeyCache })
 	r.Missing = slices.DeleteFunc(r.Missing, func(kind state.SupplyKind) bool {
@@ -135,15 +138,19 @@ func (s series) shortage() (Shortage, bool) {
 	if s.misses > 0 {
 		return s.outgrown()
 	}
+
 	least := readingGap
 	if s.fatal {
 		least = 0
 	}
+
 	out, wasOut := s.latest(s.isOut, least)
 	low, wasLow := s.latest(s.isLow, readingGap)
 	if soon, ok := s.runsOut(); ok && (!wasLow || !s.isCurrent(low)) {
-		low, wasLow = soon, true
+		low = soon
+		wasLow = true
 	}
+
 	switch {
 	case wasOut && (s.isCurrent(out) || !wasLow || !s.isCurrent(low)):
 		return s.atLimit(out), true
@@ -161,6 +168,7 @@ func (s series) isOut(i int) bool {
 	if s.fullWithin > 0 && p.Rate(p.Activity.LogBytes)*s.fullWithin.Seconds() < float64(now.Limit-now.Used) {
 		return false
 	}
+
 	refused := now.Overflows
 	for _, c := range p.Codes {
 		if slices.Contains(s.proofs, c.Code) || reaches(now, plausible, s.lowBelow) && slices.Contains(s.codes, c.Code) {
@@ -191,6 +199,7 @@ func (s series) atLimit(r run) Shortage {
 	if s.isCurrent(r) {
 		found.To = len(s.points) - 1
 	}
+
 	found.Overflows = 0
 	for i := r.from; i <= r.to; i++ {
 		now, _ := s.at(i)
@@ -221,10 +230,12 @@ func (s series) holder(i int) *state.Holder {
 	for i > 0 && s.points[i].Replication.ProbeFailing && s.points[i].Sessions.Holders == nil {
 		i--
 	}
+
 	h := s.points[i].Sessions.Holder(s.held)
 	if h == nil || float64(h.Amount) < largeShare*float64(now.Used) {
 		return nil
 	}
+
 	volume, _ := logVolume(&s.points[i])
 	switch {
 	case s.kind == state.SupplySpace && s.name != volume.Name,
@@ -256,6 +267,7 @@ func (s series) latest(met func(int) bool, least time.Duration) (run, bool) {
 		if !met(to) {
 			continue
 		}
+
 		from := to
 		for i := to - 1; i >= 0 && s.points[from].Start.Sub(s.points[i].End()) < readingGap; i-- {
 			if met(i) {

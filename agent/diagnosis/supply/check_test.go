@@ -16,7 +16,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/api/trend"
 )
 
-const steps, onset = 60, 30
+const (
+	steps = 60
+	onset = 30
+)
 
 // script fills in step i.
 type script func(i int64, p *trend.Summary)
@@ -25,7 +28,9 @@ func history(length time.Duration, scripts ...script) []trend.Summary {
 	points := make([]trend.Summary, steps)
 	for i := range points {
 		p := &points[i]
-		p.Start, p.Length, p.Total.Calls = time.Unix(0, 0).Add(time.Duration(i)*length), length, 1000
+		p.Start = time.Unix(0, 0).Add(time.Duration(i) * length)
+		p.Length = length
+		p.Total.Calls = 1000
 		for _, s := range scripts {
 			s(int64(i), p)
 		}
@@ -78,7 +83,8 @@ func overflows(i int64, p *trend.Summary) { p.Supplies[0].Overflows = uint64(i %
 func cache(hits, misses func(int64) int64) script {
 	return func(i int64, p *trend.Summary) {
 		p.Activity = trend.Activity{HasEngine: true, ReadBytes: 1}
-		p.Activity.CacheHits, p.Activity.CacheMisses = uint64(i%2*hits(i)), uint64(i%2*misses(i))
+		p.Activity.CacheHits = uint64(i % 2 * hits(i))
+		p.Activity.CacheMisses = uint64(i % 2 * misses(i))
 	}
 }
 
@@ -109,7 +115,9 @@ func TestShortages(t *testing.T) {
 			assert.Empty(t, Check(noThresholds, e, points[:n], 0).Shortages, "%s, after %d steps", name, n)
 		}
 	}
-	pg, my, redis := state.PostgreSQL, state.MariaDB, state.Valkey
+	pg := state.PostgreSQL
+	my := state.MariaDB
+	redis := state.Valkey
 	full := volume(jump(400, 1000, steps))
 	expect("full volume", my, "space/data exhausted", full)
 	expect("briefly full", pg, "space/data exhausted 53100 ended", volume(jump(400, 1000, 1)), fails("53100", 1))
@@ -135,7 +143,8 @@ func TestShortages(t *testing.T) {
 	}
 	dies := func(i int64, p *trend.Summary) {
 		if i >= onset {
-			p.Replication.ProbeFailing, p.Sessions.Holders = true, nil
+			p.Replication.ProbeFailing = true
+			p.Sessions.Holders = nil
 		}
 	}
 	expect("slot fills the volume", pg, "space/data exhausted replication slot", full, slot(300*gibibyte, true), dies)
@@ -166,7 +175,8 @@ func TestShortages(t *testing.T) {
 	expect("redo log", my, "redo-log tight", redo, writes(100*mebibyte))
 	expect("lazy checkpoints", my, "", redo, writes(mebibyte))
 
-	pool, keys := use(state.SupplyPageCache, 100, flat(100)), use(state.SupplyKeyCache, 100, flat(100))
+	pool := use(state.SupplyPageCache, 100, flat(100))
+	keys := use(state.SupplyKeyCache, 100, flat(100))
 	missing := cache(flat(9000), jump(0, 4000, steps))
 	expect("outgrown", my, "cache tight", pool, missing)
 	expect("use unknown", pg, "cache tight", use(state.SupplyPageCache, 100, flat(0)), missing)
@@ -194,6 +204,7 @@ func TestEverySupplyIsCheckedOrMissing(t *testing.T) {
 		if engines == nil {
 			engines = []state.Engine{state.OceanBase}
 		}
+
 		for _, e := range engines {
 			r := Check(noThresholds, e, history(trend.Step, use(kind, 1e6, flat(1e6)), overflows,
 				cache(flat(9000), jump(0, 4000, steps))), 0)

@@ -32,14 +32,17 @@ func (s series) runsOut() (r run, ok bool) {
 	if last < s.first {
 		return run{}, false
 	}
+
 	now, _ := s.at(last)
 	if !reaches(now, s.forecast, 0) {
 		return run{}, false
 	}
+
 	for _, h := range horizons {
 		growth, from := s.steadyGrowth(last, h.observed)
 		if left := timeLeft(now, growth); left > 0 && left <= h.ahead {
-			r, ok = run{from, last}, true
+			r = run{from, last}
+			ok = true
 		}
 	}
 	return r, ok
@@ -60,7 +63,8 @@ func (s series) steadyGrowth(to int, period time.Duration) (perSecond float64, f
 	now, _ := s.at(to)
 	var lowest [3]int64
 	var seen [len(lowest)]bool
-	third, end := period/time.Duration(len(lowest)), s.points[to].End()
+	third := period / time.Duration(len(lowest))
+	end := s.points[to].End()
 	for i := to - 1; i >= 0; i-- {
 		then, ok := s.at(i)
 		part := max(0, int((end.Sub(s.points[i].End())-jitter)/third))
@@ -69,9 +73,12 @@ func (s series) steadyGrowth(to int, period time.Duration) (perSecond float64, f
 		case part > 0 && then.Used >= now.Used:
 			return 0, 0
 		case part < len(lowest) && (!seen[part] || then.Used < lowest[part]):
-			lowest[part], seen[part], from = then.Used, true, i
+			lowest[part] = then.Used
+			seen[part] = true
+			from = i
 		}
 	}
+
 	rise := min(lowest[0]-lowest[1], lowest[1]-lowest[2])
 	if seen != [...]bool{true, true, true} || rise <= 0 || now.Used-lowest[0] < (rise+1)/2 {
 		return 0, 0

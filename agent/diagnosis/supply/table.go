@@ -47,7 +47,10 @@ type entry struct {
 	proofs, codes []string
 }
 
-const mebibyte, gibibyte = 1 << 20, 1 << 30
+const (
+	mebibyte = 1 << 20
+	gibibyte = 1 << 30
+)
 
 var (
 	postgres = []state.Engine{state.PostgreSQL}

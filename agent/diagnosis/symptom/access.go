@@ -35,23 +35,29 @@ func FindAccess(v *period.View) (found []*Access) {
 			sum = addToEpisode(sum, s.Sessions.Access)
 		}
 	}
+
 	for _, e := range addToEpisode(sum, v.Current.Sessions.Access).Access {
 		s, ok := accessKinds[e.Kind]
 		if !ok {
 			continue
 		}
+
 		s.Subject = trendbook.SeverityFor(v.History.Rules.List(), s.Kind, e.Session)
 		if s.Subject != "" {
 			s.blame(e.Session)
 		}
+
 		i := slices.IndexFunc(found, func(a *Access) bool { return a.Kind == s.Kind && a.Subject == s.Subject })
 		if i < 0 {
-			s.Comparison, s.Loss = v.Whole(), period.AtRisk()
+			s.Comparison = v.Whole()
+			s.Loss = period.AtRisk()
 			s.Span = period.Span{Since: e.First}
-			i, found = len(found), append(found, &Access{Symptom: s})
+			i = len(found)
+			found = append(found, &Access{Symptom: s})
 		}
 		found[i].Seen = append(found[i].Seen, e)
 	}
+
 	for _, a := range found {
 		last := slices.MaxFunc(a.Seen, func(a, b state.AccessEvent) int { return a.Last.Compare(b.Last) }).Last
 		if v.To.Sub(last) >= accessHold {

@@ -36,10 +36,13 @@ func FindBlocker(v *period.View) *Blocker {
 	case c == nil || c.Run.To < v.Last():
 		c = v.Compare(period.Run{From: v.Last(), To: v.Last()})
 	}
+
 	b := &Blocker{Live: isLongWait(v.Blocking) && v.To.Sub(v.Current.End()).Abs() <= trend.Step}
 	if b.Live {
-		chain, c.Until = v.Blocking, time.Time{}
+		chain = v.Blocking
+		c.Until = time.Time{}
 	}
+
 	b.Symptom = Symptom{
 		Comparison: c, Kind: KindLock, Account: Lock, Holder: bySession, Chain: chain,
 		Holds: all(Statement, Transaction), Advice: advice.ForBlocker(chain, b.Live, v.Identify),
@@ -57,6 +60,7 @@ func (b *Blocker) date() {
 	if !isLongWait(first) {
 		first = b.Chain // the wait is in the current step
 	}
+
 	waited := first.Longest
 	for _, l := range first.Chain {
 		// Longest counts from when the wait was noticed. A much older statement may have been working.
@@ -64,8 +68,10 @@ func (b *Blocker) date() {
 			waited = max(waited, l.Age)
 		}
 	}
+
 	start := first.Time.Add(-waited)
-	b.Since, b.SinceAtLeast = start, b.SinceAtLeast && start.Sub(b.Since) < threshold.LockAge.Time()
+	b.SinceAtLeast = b.SinceAtLeast && start.Sub(b.Since) < threshold.LockAge.Time()
+	b.Since = start
 	if !b.Until.IsZero() {
 		b.Until = b.Chain.Time.Add(time.Second) // the next tick found no wait
 	}
@@ -82,6 +88,7 @@ func (b *Blocker) measure() {
 	if unconfirmed || b.Chain.Longest < threshold.RunningLong.Time() {
 		share *= threshold.HarmCritical.Value()
 	}
+
 	b.Load = waiting
 	if b.onlyBuildsIndex() {
 		b.Advice = advice.ReviewUsualWait
@@ -120,7 +127,9 @@ func (b *Blocker) followRoot() {
 			roots[state.Session{ID: x.Chain[0].ID, Client: x.Chain[0].Client}] = true
 		}
 	}
-	root, prepared := b.Session, preparedViews[supply.Family(b.View.Engine)]
+
+	root := b.Session
+	prepared := preparedViews[supply.Family(b.View.Engine)]
 	commits := root.State == state.SessionRunning && period.Digest(b.Now, root.Digest).Operation == period.TransactionControl
 	switch family := locktree.FamilyOf(root.Wait); {
 	case family == locktree.Standby || b.Chain.Guess && serverWaits(b.Comparison).Family == locktree.Standby:
@@ -136,13 +145,18 @@ func (b *Blocker) followRoot() {
 		b.Behind = all(Sleep)
 		return
 	}
+
 	b.Holds.with(Sleep)
 	if b.Statement(root.Digest).Blocked {
 		b.Holds.with(Replies)
 	}
 	if r, ok := reasons[b.Reason]; ok {
-		b.Kind, b.Holder, b.Advice, b.Session = r.Kind, r.Holder, r.Advice, state.Session{}
+		b.Kind = r.Kind
+		b.Holder = r.Holder
+		b.Advice = r.Advice
+		b.Session = state.Session{}
 	}
+
 	if b.Reason == ForPrepared {
 		b.Advice = b.Advice.With(prepared)
 	}

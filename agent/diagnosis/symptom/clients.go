@@ -37,7 +37,10 @@ func FindSlowReader(v *period.View) *Symptom {
 	if s == nil {
 		return nil
 	}
-	s.Kind, s.Advice, s.Load = KindClient, advice.ReadFaster, blocked(s.Now)
+
+	s.Load = blocked(s.Now)
+	s.Kind = KindClient
+	s.Advice = advice.ReadFaster
 	s.Digest = s.Victim(state.WaitClient).ID
 	s.findSender(s.Digest)
 	if IsHung(s.Now) {
@@ -52,7 +55,8 @@ const RetransmissionTimeout = 200 * time.Millisecond
 func networkSymptom(c *period.Comparison, lost float64) *Symptom {
 	s := &Symptom{Comparison: c, Kind: KindNetwork, Advice: advice.CheckNetwork}
 	if lost > 0 {
-		s.Loss.Seconds, s.Holds = lost, all(Application, Replies)
+		s.Loss.Seconds = lost
+		s.Holds = all(Application, Replies)
 	}
 	return s
 }
@@ -68,12 +72,14 @@ func FindPacketLoss(v *period.View) *Symptom {
 	if c == nil {
 		return nil
 	}
+
 	// The packets can also be for a standby or a dead peer. Transactions show whether clients are delayed.
 	lost := added * RetransmissionTimeout.Seconds()
 	common := c.Now.Rate(c.Now.Activity.Transactions) >= threshold.CommonShare.Value()*period.WorkRate(c.Now)
 	if common && TransactionMean(c.Now) < threshold.BusyFactor.Value()*TransactionMean(c.Before) {
 		lost = 0
 	}
+
 	s := networkSymptom(c, lost)
 	s.Usual = added == 0
 	return s
@@ -108,13 +114,15 @@ func FindLoginStorm(v *period.View) *Symptom {
 	if c == nil {
 		return nil
 	}
+
 	s := &Symptom{Comparison: c, Kind: KindLoginStorm, Holder: byClients, Advice: advice.PoolConnections}
 	s.Load = c.Now.Load(c.Now.Activity.LoginTime)
 	s.findSender(state.SentLogin)
 	// On a fast CPU, logins occupy few sessions even though they delay every request.
 	usual := max(threshold.SlowExcess.Value()*LoginRate(c.Now), c.Before.Load(c.Before.Total.Active()))
 	if s.Load >= min(threshold.AddedLoad.Value(), usual) {
-		s.Loss.Seconds, s.Holds = s.Load, all(Background)
+		s.Loss.Seconds = s.Load
+		s.Holds = all(Background)
 		// The first statements of a session are more expensive, because its caches are empty.
 		share := period.Share(threshold.LateFactor.Value()*s.Load, s.Load+max(0, c.Added(StatementCores)))
 		for _, a := range []Account{CPU, Execution, Cost, Calls} {
@@ -134,6 +142,7 @@ func FindAbandoned(v *period.View) *Symptom {
 	if c == nil {
 		return nil
 	}
+
 	s := &Symptom{
 		Comparison: c, Kind: KindAbandoned, Account: Patience, Loss: period.Loss{Failures: added},
 		Behind: timedOut(v), Advice: advice.CompareTimeout,

@@ -36,6 +36,7 @@ func failedConnections(v *period.View) *Connections {
 	if c == nil {
 		return nil
 	}
+
 	n := &c.Now.Activity.Connections
 	f := newConnections(c, *period.Largest([]Connections{
 		{Result: state.ResultTLSFailed, Count: n.TLSFailed, Symptom: Symptom{Advice: advice.CheckCertificate}},
@@ -43,7 +44,8 @@ func failedConnections(v *period.View) *Connections {
 		{Result: state.ResultIdleClosed, Count: n.IdleClosed, Symptom: Symptom{Advice: advice.RetireConnections}},
 		{Result: state.ResultInterrupted, Count: n.Interrupted, Symptom: Symptom{Advice: advice.FindSessionKiller}},
 	}, func(x *Connections) float64 { return float64(x.Count) }))
-	f.Usual, f.Loss.Failures = added == 0, added
+	f.Usual = added == 0
+	f.Loss.Failures = added
 	rate := c.Now.Rate(count(c.Now))
 	beforeSession := f.Result == state.ResultTLSFailed || f.Result == state.ResultDropped
 	switch {
@@ -53,6 +55,7 @@ func failedConnections(v *period.View) *Connections {
 		f.Loss.Exposed = withoutBaseline(c, period.Share(rate, period.WorkRate(c.Now)))
 		f.Usual = f.Loss.Exposed == 0
 	}
+
 	if f.Result == state.ResultInterrupted && v.Engine.ErrorCode(f.Code).Advice != "" {
 		f.Advice = advice.FixError.With(f.Code)
 	}
@@ -64,7 +67,8 @@ func failedConnections(v *period.View) *Connections {
 func unusedConnections(v *period.View) *Connections {
 	rate := func(s *period.Step) float64 { return s.Rate(s.Activity.Connections.Unused) }
 	c := v.Change(func(n *period.Norm) period.Condition {
-		more, usual := risen(rate, threshold.RefusedRate.Value())(n), n.Of(period.CallRate)
+		more := risen(rate, threshold.RefusedRate.Value())(n)
+		usual := n.Of(period.CallRate)
 		return func(s *period.Step) bool {
 			return period.CallRate(s) < (1-threshold.HarmCritical.Value())*usual && more(s)
 		}
@@ -72,6 +76,7 @@ func unusedConnections(v *period.View) *Connections {
 	if c == nil {
 		return nil
 	}
+
 	f := newConnections(c, Connections{
 		Result: state.ResultUnused, Count: c.Now.Activity.Connections.Unused, Symptom: Symptom{Advice: advice.ReadClientErrors},
 	})
@@ -102,8 +107,12 @@ func droppedSubscribers(v *period.View) *Connections {
 
 // newConnections completes a symptom that has its result and advice.
 func newConnections(c *period.Comparison, f Connections) *Connections {
-	f.Comparison, f.Kind, f.Account, f.Behind = c, KindConnections, Sessions, all(Server)
-	enders, codes := map[state.ConnectionEnder]uint64{}, map[string]uint64{}
+	f.Comparison = c
+	f.Kind = KindConnections
+	f.Account = Sessions
+	f.Behind = all(Server)
+	enders := map[state.ConnectionEnder]uint64{}
+	codes := map[string]uint64{}
 	for _, o := range c.Now.Sessions.Ended {
 		if o.Result != f.Result {
 			continue
@@ -112,8 +121,10 @@ func newConnections(c *period.Comparison, f Connections) *Connections {
 		enders[o.EndedBy] += o.Count
 		codes[o.Code] += o.Count
 	}
+
 	f.Clients = state.TopOutcomes(len(f.Clients), f.Clients)
-	f.EndedBy, f.Code = majority(enders), majority(codes)
+	f.EndedBy = majority(enders)
+	f.Code = majority(codes)
 	return &f
 }
 

@@ -42,9 +42,11 @@ func FindIncomplete(v *period.View) *Incomplete {
 	for i := range w.Digests {
 		calls += w.Digests[i].Calls
 	}
+
 	unsampled := period.Ratio(period.Digest(w, state.DigestUnsampled).Calls, max(calls, w.Total.Calls))
 	if unsampled >= threshold.UnseenShare.Value() {
-		s.Unsampled, s.Advice = unsampled, s.Advice.Then(advice.CheckCompression)
+		s.Unsampled = unsampled
+		s.Advice = s.Advice.Then(advice.CheckCompression)
 	}
 	if unseen := w.UnseenShare(); unseen >= threshold.UnseenShare.Value() {
 		s.Unseen = unseen
@@ -52,6 +54,7 @@ func FindIncomplete(v *period.View) *Incomplete {
 	if s.Unseen > 0 && w.Activity.Connections.UnaccountedBytes > 0 && w.Lost.Uncounted == 0 {
 		s.Advice = advice.ReportUnaccounted
 	}
+
 	if w.Lost.Uncounted > 0 {
 		s.Advice = s.Advice.Then(advice.CheckProbeCapacity)
 	} else if s.Unsampled+s.Unseen == 0 {

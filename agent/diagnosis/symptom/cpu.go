@@ -33,13 +33,18 @@ func FindCPUWait(v *period.View) *CPUWait {
 		s.Loss.Seconds = s.LostAgainstEarlierDays()
 		s.Usual = s.Usual && s.Loss.Seconds == 0
 	}
+
 	w := &CPUWait{Symptom: *s, Saturated: s.Now.Interval().Saturated()}
-	w.Kind, w.Advice = KindQueue, advice.CheckCPUs
+	w.Kind = KindQueue
+	w.Advice = advice.CheckCPUs
 	switch {
 	case w.Saturated:
-		w.Holder, w.Advice = byLimit, advice.AddServer
+		w.Holder = byLimit
+		w.Advice = advice.AddServer
 	case s.Now.Interval().Throttled():
-		w.Kind, w.Holder, w.Advice = KindThrottled, byLimit, raiseCPU(s.Now)
+		w.Kind = KindThrottled
+		w.Holder = byLimit
+		w.Advice = raiseCPU(s.Now)
 		if hasOnlyBackgroundBursts(s.Now) {
 			w.Loss.Exposed = 0
 		}

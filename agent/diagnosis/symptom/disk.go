@@ -15,7 +15,10 @@ const (
 	// flushesPerCommit is the flush in progress when a commit arrives, and the commit's own.
 	flushesPerCommit = 2
 	// These are the lowest rates that matter, per second.
-	leastReadBytes, leastWrittenBytes, leastRequests, leastTempFiles = 100 << 10, 1 << 20, 50, 3
+	leastReadBytes    = 100 << 10
+	leastWrittenBytes = 1 << 20
+	leastRequests     = 50
+	leastTempFiles    = 3
 )
 
 // Stalled returns the share of the time in which tasks stalled.
@@ -32,6 +35,7 @@ func delegated(c *period.Comparison) float64 {
 	if sleep == 0 {
 		return 0
 	}
+
 	switch serverWaits(c).Family {
 	case locktree.Log, locktree.Storage:
 		return sleep
@@ -85,7 +89,8 @@ func FindDiskWait(v *period.View) *DiskWait {
 		w.SlowFsync = s.Now.Fsync.Mean() >= threshold.FsyncSlow.Time()
 		w.SlowDevice = s.Now.Block.Mean() >= threshold.BlockSlow.Time()
 	}
-	w.Kind, w.Advice = KindIO, advice.CheckDiskOrCache
+	w.Kind = KindIO
+	w.Advice = advice.CheckDiskOrCache
 	if w.SlowFsync {
 		w.Advice = advice.CheckFsync.Then(advice.CheckVolume)
 	} else if w.SlowDevice {
@@ -146,10 +151,13 @@ func FindDemand(v *period.View) *Demand {
 	if !matters(c, lostToDisk(c)) {
 		return nil
 	}
-	reads, writes := c.Rose(ReadRate, leastReadBytes), c.Rose(WriteRate, leastWrittenBytes)
+
+	reads := c.Rose(ReadRate, leastReadBytes)
+	writes := c.Rose(WriteRate, leastWrittenBytes)
 	if !reads && !writes {
 		return nil
 	}
+
 	d := &Demand{Reads: !writes || c.Added(ReadRate) > c.Added(WriteRate)}
 	d.Symptom = Symptom{
 		Comparison: c, Kind: KindBackground, Subject: string(Disk), Account: DiskDemand, Holds: all(Disk),
@@ -161,10 +169,13 @@ func FindDemand(v *period.View) *Demand {
 	d.Misses = d.Reads && (own || c.Rose(misses, 1) && len(c.Now.Sessions.Tasks) == 0)
 	d.Spills = !d.Reads && spills(c)
 	if d.Misses || d.Spills {
-		d.Kind, d.Holder, d.Advice = KindIO, byStatement, advice.GrowCache
+		d.Kind = KindIO
+		d.Holder = byStatement
+		d.Advice = advice.GrowCache
 		d.Digest = c.Victim(state.WaitDisk).ID
 		d.Holds.with(Execution)
 	}
+
 	if d.Spills {
 		d.Advice = advice.ReduceWrites
 	}

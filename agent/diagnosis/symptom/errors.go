@@ -62,13 +62,16 @@ func newFailure(c *period.Comparison, kind string, account Account, added float6
 		f.Codes = append(f.Codes, code)
 		rise := c.Now.Rate(code.Count) - c.Before.Rate(countOf(c.Before.Codes, code.Code))
 		if rise > most && c.View.Engine.ErrorCode(code.Code).Class != state.ErrorAborted {
-			f.Top, most = code.Code, rise
+			f.Top = code.Code
+			most = rise
 		}
 	}
+
 	causes := c.Added(func(s *period.Step) float64 {
 		return s.Rate(s.Total.Errors) - s.Rate(c.View.Errors(s, state.ErrorAborted))
 	})
-	f.Mostly, f.Advice = 2*most > causes, advice.FixError.With(f.Top)
+	f.Mostly = 2*most > causes
+	f.Advice = advice.FixError.With(f.Top)
 	if account != Logins {
 		f.Digest = period.Largest(c.Now.Digests, func(d *trend.DigestSummary) float64 {
 			if state.IsSpecialDigest(d.ID) {
@@ -91,6 +94,7 @@ func FindErrors(v *period.View) *Failure {
 	if v.Window.Total.Errors == 0 {
 		return nil
 	}
+
 	f := cmp.Or(addedErrors(v), steadyErrors(v))
 	if f == nil {
 		return nil
@@ -100,6 +104,7 @@ func FindErrors(v *period.View) *Failure {
 	} else if c := v.Slowdown; c != nil && isBroken(*c.Victim(state.WaitCPU)) { // its error says more than its cost
 		f.Holds = all(Cost)
 	}
+
 	if v.Engine.Gateway() && f.Class() == state.ErrorTooManyConnections {
 		f.Advice = advice.RaisePool
 	}
@@ -120,6 +125,7 @@ func addedErrors(v *period.View) *Failure {
 	if c == nil {
 		return nil
 	}
+
 	f := newFailure(c, KindErrors, Errors, c.Norm.Failures()(c.Now))
 	// A database that takes no writes or commits no transaction is down, however many reads it serves.
 	var writes trend.Counts
@@ -129,6 +135,7 @@ func addedErrors(v *period.View) *Failure {
 			writes.Errors += d.Errors
 		}
 	}
+
 	f.Loss.Exposed = max(threshold.HarmWarning.Value(), period.Share(writes.Errors, writes.Calls))
 	if rollbacks := c.Now.Activity.Rollbacks; c.Harm(f.Loss).Failed >= threshold.SecondShare.Value() {
 		f.Loss.Exposed = max(f.Loss.Exposed, period.Share(min(rollbacks, c.Now.Total.Errors), c.Now.Activity.Transactions))
@@ -173,14 +180,17 @@ func FindDeadlocks(v *period.View) *Failure {
 	if c == nil {
 		return nil
 	}
+
 	f := newFailure(c, KindDeadlock, Deadlock, added)
-	f.Holder, f.Holds = byTransaction, Shares{}
+	f.Holder = byTransaction
+	f.Holds = Shares{}
 	if f.Class() != state.ErrorDeadlock {
 		f.Advice = advice.OrderLocks
 	}
 	if f.Class() == state.ErrorDeadlock || f.Top == "" {
 		f.Holds.with(Errors)
 	}
+
 	b := c.Now.Sessions.Blocking
 	if added > 0 && (b == nil || max(b.Chain[0].Age, b.Chain[0].TransactionAge) < threshold.RunningLong.Time()) {
 		f.Holds.with(Sleep, Lock, Application)
@@ -199,6 +209,7 @@ func FindRefusedLogins(v *period.View) *Failure {
 	if c == nil {
 		return nil
 	}
+
 	f := newFailure(c, KindRefused, Logins, added)
 	f.Holder = byClients
 	f.findSender(state.SentRefusedLogin)
@@ -212,6 +223,7 @@ func FindRefusedLogins(v *period.View) *Failure {
 	case added > 0 || c.Now.Total.Calls == 0 && !c.IsOld(): // one login stands for all the work of its session
 		f.Loss = f.Loss.Plus(period.AtRisk(), 1)
 	}
+
 	if f.Top == RedisError {
 		f.Advice = advice.CheckClientLimit
 	}
@@ -236,6 +248,7 @@ func FindRollbacks(v *period.View) *Symptom {
 	if c == nil || !c.Before.Reported.Known || !c.Rose(RollbackRate, 0) || period.ErrorShare(c.Now) >= share(c.Now)/2 {
 		return nil
 	}
+
 	return &Symptom{
 		Comparison: c, Kind: KindErrors, Account: Errors, Advice: advice.ReadErrorLog, Behind: timedOut(v),
 		Loss: period.Loss{Failures: c.Added(RollbackRate)},

@@ -40,6 +40,7 @@ func FindMemoryShortage(v *period.View) *MemoryShortage {
 	if c == nil {
 		return nil
 	}
+
 	m := &MemoryShortage{Near: near(c.Now), Lowered: isLowered(c), Symptom: Symptom{
 		Comparison: c, Kind: KindMemory, Account: Memory, Holder: byLimit, Advice: advice.ReduceMemory,
 	}}
@@ -49,6 +50,7 @@ func FindMemoryShortage(v *period.View) *MemoryShortage {
 	} else if m.Near {
 		m.Loss = m.Loss.Plus(period.AtRisk(), 1)
 	}
+
 	switch shrank := m.Lowered || m.Near && c.Norm.Known(); {
 	case shrank && stalls(c.Now): // reclaim appears as CPU time
 		m.Holds = all(Disk, DiskDemand, CPU, Execution, Cost, Background)
@@ -67,6 +69,7 @@ func FindOOMKill(v *period.View) *Symptom {
 	if c == nil {
 		return nil
 	}
+
 	s := &Symptom{
 		Comparison: c, Kind: KindOOM, Holder: byLimit, Advice: advice.RaiseMemory,
 		// Reclaim precedes a kill, and recovery follows it.
@@ -81,7 +84,8 @@ func FindOOMKill(v *period.View) *Symptom {
 		return period.Ratio(d.Active()-d.Waits().Asleep, max(1, d.Calls)) - float64(allocating)
 	}).ID
 	if s.Digest != "" {
-		s.Holder, s.Advice = byStatement, advice.ShrinkStatement
+		s.Holder = byStatement
+		s.Advice = advice.ShrinkStatement
 		s.findSender(s.Digest)
 	}
 	return s

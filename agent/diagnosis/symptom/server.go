@@ -27,10 +27,12 @@ func FindRestart(v *period.View) *Restart {
 	if c == nil {
 		return nil
 	}
+
 	r := &Restart{Symptom: Symptom{
 		Comparison: c, Kind: KindRestart, Holds: all(Patience, Logins, Server), Advice: advice.FindRestartCause,
 	}}
-	demoted, restarted := time.Time{}, c.Since
+	demoted := time.Time{}
+	restarted := c.Since
 	for i := range v.Steps[:c.Run.From+1] {
 		for _, e := range v.Steps[i].Changes {
 			if e.Kind == state.ChangeRestart {
@@ -40,6 +42,7 @@ func FindRestart(v *period.View) *Restart {
 			}
 		}
 	}
+
 	r.Planned = c.Now.Restarts == 1 && demoted.Before(restarted) && restarted.Sub(demoted) < switchoverTime
 	if !r.Planned {
 		r.Loss = period.AtRisk()

@@ -31,6 +31,7 @@ func FindShortages(v *period.View) (found []*Shortage) {
 				s.Holds.with(accounts...)
 			}
 		}
+
 		if x.Codes != nil {
 			s.Holds.with(Errors)
 		}
@@ -40,8 +41,10 @@ func FindShortages(v *period.View) (found []*Shortage) {
 		if x.Level != supply.Tight || x.Kind == state.SupplyKeyCache { // the misses of a cache cost time elsewhere
 			s.Loss = period.AtRisk()
 		}
+
 		if x.Kind == state.SupplyConnections && refusedAtLimit(v, s.Now) > 0 { // the refusals say the same, and who it is
-			s.Holds, s.Behind = nil, all(Logins)
+			s.Holds = nil
+			s.Behind = all(Logins)
 		}
 		found = append(found, &Shortage{s, x})
 	}

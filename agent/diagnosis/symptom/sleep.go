@@ -128,11 +128,16 @@ func FindSleeping(v *period.View) *Sleeping {
 		}
 		lost = period.Waiters(c.Now)
 	}
+
 	s := &Sleeping{Waits: serverWaits(c)}
 	s.Reason = sleepReason(c, s.Waits.Family)
 	s.Symptom = reasons[s.Reason]
-	s.Comparison, s.Account, s.Loss.Seconds, s.Holds = c, Sleep, lost, Shares{}
-	s.Digest, s.Advice = c.Victim(sleepClasses...).ID, s.Advice.ForLock(s.Waits.Family)
+	s.Comparison = c
+	s.Account = Sleep
+	s.Loss.Seconds = lost
+	s.Holds = Shares{}
+	s.Digest = c.Victim(sleepClasses...).ID
+	s.Advice = s.Advice.ForLock(s.Waits.Family)
 	s.findSender(s.Digest)
 	s.Template = period.Largest(c.Now.Templates, func(t *state.Template) float64 {
 		if !period.HasStep(*t, s.Digest) {
@@ -143,6 +148,7 @@ func FindSleeping(v *period.View) *Sleeping {
 	if s.Kind == KindLock {
 		s.findHolder()
 	}
+
 	if s.Reason >= ForCommit && 2*lost < c.Lost(state.WaitClasses()...)-c.Lost(state.WaitQueued) {
 		s.Behind = delays(c) // a guess does not stand beside a larger, measured wait
 	} else if s.Reason != ForStandby && s.Reason != ForSleep {
@@ -165,8 +171,12 @@ func (s *Sleeping) findHolder() {
 	if id == "" || s.Now.Sessions.Blocking != nil || !canHold(period.Digest(s.Now, id), s.Waits.Family) {
 		return
 	}
-	s.NewHolder, s.Digest, s.Holder = true, id, byStatement
-	s.Holds, s.Advice = all(Statement), advice.ShortenLockHolders.ForLock(s.Waits.Family)
+
+	s.NewHolder = true
+	s.Digest = id
+	s.Holder = byStatement
+	s.Holds = all(Statement)
+	s.Advice = advice.ShortenLockHolders.ForLock(s.Waits.Family)
 	s.findSender(id)
 }
 
@@ -191,11 +201,13 @@ func (s *Sleeping) holding() Shares {
 			usual += c.Now.Load(d.Expected)
 		}
 	}
+
 	// A wait for a CPU or the disk under which there was no queue yet does not explain one.
 	prior := c.Prior()
 	for a, class := range map[Account]state.WaitClass{CPU: state.WaitRunQueue, Disk: state.WaitDisk} {
 		added[a] = max(0, added[a]-prior.Load(period.Waits(prior).Of(class)))
 	}
+
 	usualIdle := IdlePerTransaction(c.Before) * c.Now.Rate(c.Now.Activity.Transactions)
 	added[Application] = max(0, c.Now.Load(c.Now.Total.Idle)-usualIdle)
 	if !matters(c, added.sum()) {
@@ -232,6 +244,7 @@ func FindFullPool(v *period.View) *Symptom {
 	if c == nil {
 		return nil
 	}
+
 	s := &Symptom{Comparison: c, Kind: KindPool, Account: Pool, Holds: all(Sleep), Advice: advice.RaisePool}
 	if v.Episode(full) != nil {
 		s.Loss = period.AtRisk()

@@ -64,8 +64,14 @@ func (s Shares) with(accounts ...Account) Shares {
 
 // The kinds of holders.
 const (
-	byStatement, byTransaction, bySession, bySnapshot = "statement", "transaction", "session", "snapshot"
-	byStandby, byClients, byBackground, byLimit       = "standby", "clients", "background", "limit"
+	byStatement   = "statement"
+	byTransaction = "transaction"
+	bySession     = "session"
+	bySnapshot    = "snapshot"
+	byStandby     = "standby"
+	byClients     = "clients"
+	byBackground  = "background"
+	byLimit       = "limit"
 )
 
 // Symptom is what all detectors report. Most embed it in a type with their own figures.
@@ -104,7 +110,10 @@ type Symptom struct {
 func (s *Symptom) Common() *Symptom { return s }
 
 // blame makes a session the cause.
-func (s *Symptom) blame(x state.Session) { s.Session, s.Digest = x, x.Digest }
+func (s *Symptom) blame(x state.Session) {
+	s.Session = x
+	s.Digest = x.Digest
+}
 
 // findSender looks for the application behind some digests or logins.
 func (s *Symptom) findSender(of ...string) {
@@ -139,7 +148,8 @@ func waitFor(v *period.View, a Account, wait lostTime, short period.Condition, p
 	slow, lost := delayBy(v, wait)
 	switch {
 	case slow != nil && (matters(slow, lost) || lost > 0 && short(slow.Now)):
-		s.Comparison, s.Loss.Seconds = slow, lost
+		s.Comparison = slow
+		s.Loss.Seconds = lost
 	case s.Comparison == nil:
 		return nil
 	case !s.Now.Statements:
@@ -148,6 +158,7 @@ func waitFor(v *period.View, a Account, wait lostTime, short period.Condition, p
 		s.Usual = true
 		s.Loss.Exposed = withoutBaseline(s.Comparison, pressure(s.Now))
 	}
+
 	s.Load = pressure(s.Now)
 	return s
 }

@@ -45,13 +45,16 @@ const minRoundTrip = 5 * time.Microsecond
 func loopOf(s *period.Step) (digest string, repeats float64) {
 	for _, t := range s.Templates {
 		for _, step := range t.Steps {
-			n, pipelined := period.Ratio(step.Calls, t.Calls), step.Idle < time.Duration(step.Calls)*minRoundTrip
+			n := period.Ratio(step.Calls, t.Calls)
+			pipelined := step.Idle < time.Duration(step.Calls)*minRoundTrip
 			if n > repeats && period.IsCommon(s, t) && !pipelined && !state.IsSpecialDigest(step.Digest) &&
 				period.Digest(s, step.Digest).Operation != period.TransactionControl {
-				digest, repeats = step.Digest, n
+				digest = step.Digest
+				repeats = n
 			}
 		}
 	}
+
 	if s.Templates == nil && s.Length > trend.MaxGap { // a coarse step in memory has no templates
 		d := period.Largest(s.Digests, func(d *trend.DigestSummary) float64 { return d.Idle.Seconds() })
 		return d.ID, period.Ratio(d.Calls, s.Activity.Transactions)
@@ -69,6 +72,7 @@ func FindLoop(v *period.View) *Loop {
 	if c == nil || period.Ratio(TransactionMean(c.Now), TransactionMean(c.Before)) < threshold.LateFactor.Value() {
 		return nil
 	}
+
 	l := &Loop{Symptom: Symptom{
 		Comparison: c, Kind: KindLoop, Holder: byTransaction, Holds: all(Calls, Application), Advice: advice.ReplaceLoop,
 		Loss: period.AtRisk(),
@@ -79,6 +83,7 @@ func FindLoop(v *period.View) *Loop {
 	if period.IsWrite(d) && others >= c.Before.Rate(c.Before.Activity.Transactions)/2 {
 		return nil // an import beside the usual transactions
 	}
+
 	l.Loss.Seconds = lostPerTransaction(c, TransactionMean)
 	l.findSender(l.Digest)
 	return l
@@ -105,15 +110,18 @@ func FindIdle(v *period.View) *Idle {
 	if c == nil {
 		return nil
 	}
+
 	d := period.Largest(c.Now.Digests, func(d *trend.DigestSummary) float64 { return d.Idle.Seconds() })
 	s := &Idle{Share: period.Share(d.Idle, c.Now.Total.Idle), Symptom: Symptom{
 		Comparison: c, Kind: KindIdle, Account: Application, Holder: byTransaction, Holds: all(Pool),
 		Load: lostPerTransaction(c, IdlePerTransaction), Advice: advice.CheckApplication,
 	}}
 	if 2*s.Share >= 1 {
-		s.Digest, s.Advice = d.ID, advice.MoveWorkOut
+		s.Digest = d.ID
+		s.Advice = advice.MoveWorkOut
 		s.findSender(d.ID)
 	}
+
 	// A new or rare job may take its time, unless it turns out to block others.
 	t := period.Largest(c.Now.Templates, func(t *state.Template) float64 { return t.Idle.Seconds() })
 	rare := t.Calls > 0 && !period.IsCommon(c.Now, *t)
@@ -132,6 +140,7 @@ func FindOldTransaction(v *period.View) *Symptom {
 	if c == nil {
 		return nil
 	}
+
 	s := &Symptom{
 		Comparison: c, Kind: KindTransaction, Account: Transaction, Holder: bySession, Advice: advice.FinishTransaction,
 	}
@@ -164,17 +173,21 @@ func FindSnapshot(v *period.View) *Snapshot {
 	if holderOf(&v.Window, state.HeldSnapshot) == nil {
 		return nil
 	}
+
 	w := FindWork(v)
 	if w == nil || w.Account != Cost {
 		return nil
 	}
-	h, steps := holderOf(w.End(), state.HeldSnapshot), w.Steps()
+
+	h := holderOf(w.End(), state.HeldSnapshot)
+	steps := w.Steps()
 	cost := func(s *period.Step) time.Duration { return costOf(s, period.Digest(s, w.Digest)).CPU }
 	early := &steps[min(1, len(steps)-1)] // the first step may be partial
 	migrated := slices.ContainsFunc(w.Events(), func(e state.Change) bool { return e.Kind == state.ChangeDDL })
 	if h == nil || migrated || period.Ratio(cost(w.End()), cost(early)) < growing {
 		return nil
 	}
+
 	s := &Snapshot{Keeper: *h, Shift: w.Shifts[0], Symptom: Symptom{
 		Comparison: w.Comparison, Kind: KindTransaction, Holder: bySnapshot, Holds: all(Cost, Transaction),
 		Advice: advice.ForHolder(h),

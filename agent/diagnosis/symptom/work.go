@@ -54,19 +54,24 @@ func usualCost(c *period.Comparison, d *trend.DigestSummary) trend.Cost {
 // shiftOf measures work as the time on a CPU and, if the disk is in demand, the time that added calls wait for it.
 func shiftOf(c *period.Comparison, d *trend.DigestSummary, disk bool) Shift {
 	s := Shift{DigestSummary: d, Now: costOf(c.Now, d), Usual: usualCost(c, d), Cores: c.Now.Load(d.Waits().CPU)}
-	work, dearer := s.Cores, threshold.LateFactor // competition for CPU caches makes every call somewhat more expensive
+	work := s.Cores
+	dearer := threshold.LateFactor // competition for CPU caches makes every call somewhat more expensive
 	if disk {
 		work = c.Now.Load(d.Waits().CPU + d.Waits().Disk)
 		dearer = threshold.ToleratedFactor // and so does each read
 	}
+
 	more := period.Ratio(s.Now.Rate, s.Usual.Rate)
 	switch heavy := s.Now.CPU >= threshold.HeavyCall.Time() || s.Now.Rate < 1; {
 	case s.Growth() >= max(dearer.Value(), more):
-		s.Account, s.Added = Cost, work*(1-1/s.Growth())
+		s.Added = work * (1 - 1/s.Growth())
+		s.Account = Cost
 	case heavy && s.Usual.Rate < threshold.RareRate.Value():
-		s.Account, s.Added = NewWork, work-s.Usual.Rate*s.Usual.CPU.Seconds()
+		s.Account = NewWork
+		s.Added = work - s.Usual.Rate*s.Usual.CPU.Seconds()
 	case s.Now.Rate >= threshold.BusyFactor.Value()*s.Usual.Rate:
-		s.Account, s.Added = Calls, work*period.Share(s.Now.Rate-s.Usual.Rate, s.Now.Rate)
+		s.Account = Calls
+		s.Added = work * period.Share(s.Now.Rate-s.Usual.Rate, s.Now.Rate)
 	}
 	return s
 }
@@ -102,6 +107,7 @@ func addedWork(c *period.Comparison) *Work {
 	if c == nil {
 		return nil
 	}
+
 	w := &Work{Symptom: Symptom{Comparison: c, Holds: Shares{}}}
 	w.OnDisk = lostToDisk(c) > c.Lost(state.WaitCPU, state.WaitRunQueue) && hasMoreIO(c)
 	w.findShifts()
@@ -110,6 +116,7 @@ func addedWork(c *period.Comparison) *Work {
 	if !c.Now.Interval().Throttled() {
 		least = max(least, threshold.HeavyLoad.Value())
 	}
+
 	// Each call also costs CPU time outside the statement, for the network and for TLS.
 	const overhead = 4
 	outside := c.Added(UsedCores) - c.Added(StatementCores)
@@ -118,11 +125,17 @@ func addedWork(c *period.Comparison) *Work {
 	case w.Load > max(0, outside)/overhead && (w.Load+max(0, outside) >= least || costly):
 		w.describeStatements()
 	case outside >= least:
-		w.Kind, w.Account, w.Holder, w.Advice = KindBackground, Background, byBackground, advice.LimitBackground
-		w.Load, w.Shifts, w.OnDisk = outside, nil, false
+		w.Kind = KindBackground
+		w.Account = Background
+		w.Holder = byBackground
+		w.Advice = advice.LimitBackground
+		w.Load = outside
+		w.Shifts = nil
+		w.OnDisk = false
 	default:
 		return nil
 	}
+
 	// With fewer CPUs, each call also costs somewhat more. The usage then does not rise.
 	grown := c.Added(UsedCores) >= least/2 || w.Account != Cost || w.Shifts[0].Growth() >= threshold.SlowFactor.Value()
 	w.Holds[CPU] = w.shareOfCPUWait()
@@ -160,9 +173,11 @@ func (w *Work) findShifts() {
 		w.Shifts = append(w.Shifts, s)
 		added[s.Account] += s.Added
 		if added[s.Account] > w.Load {
-			w.Account, w.Load = s.Account, added[s.Account]
+			w.Load = added[s.Account]
+			w.Account = s.Account
 		}
 	}
+
 	w.Shifts = slices.DeleteFunc(w.Shifts, func(s Shift) bool { return s.Account != w.Account })
 	slices.SortStableFunc(w.Shifts, func(a, b Shift) int { return cmp.Compare(b.Added, a.Added) })
 }
@@ -173,19 +188,25 @@ func (w *Work) describeStatements() {
 	for _, s := range w.Shifts {
 		digests = append(digests, s.ID)
 	}
+
 	w.findSender(digests...)
-	w.Kind, w.Holder, w.Digest = KindHeavy, byStatement, top.ID
+	w.Kind = KindHeavy
+	w.Holder = byStatement
+	w.Digest = top.ID
 	w.Distinct = top.isDistinct()
-	w.New, w.Spills = w.View.History.IsNew(top.ID, w.Since), spills(w.Comparison)
+	w.New = w.View.History.IsNew(top.ID, w.Since)
+	w.Spills = spills(w.Comparison)
 	rows := top.Now.Rows >= threshold.SlowFactor.Value()*max(1, top.Usual.Rows) && !period.IsWrite(top.DigestSummary)
 	w.MoreRows = w.Account == Cost && (rows || HasLargerReplies(w.Comparison))
 	w.Advice = w.advise()
 	if w.Account == Calls {
-		w.Kind, w.Holder = KindCalls, byClients
+		w.Kind = KindCalls
+		w.Holder = byClients
 		if top.Added < w.Load/2 || state.IsSpecialDigest(top.ID) {
 			w.Digest = ""
 		}
 	}
+
 	if w.Account == Cost {
 		w.Holds.with(Execution)
 	}
@@ -195,6 +216,7 @@ func (w *Work) describeStatements() {
 	if r := w.View.Running(); len(r) > 0 && slices.Contains(digests, r[0].Digest) {
 		w.Holds.with(Statement)
 	}
+
 	if w.holdsLocks(digests) {
 		w.Holds.with(Sleep, Deadlock)
 	}
@@ -239,7 +261,8 @@ func adviseOnCost(c *period.Comparison, digest string, general advice.Advice) ad
 // holdsLocks reports whether lock waits are for these statements. Unless a sampled chain tells, they are if the
 // statements became heavy when the waits began, and if their calls are long enough to explain them.
 func (w *Work) holdsLocks(digests []string) bool {
-	family, top := serverWaits(w.Comparison).Family, w.Shifts[0]
+	family := serverWaits(w.Comparison).Family
+	top := w.Shifts[0]
 	if w.Account == Calls || reasons[sleepReason(w.Comparison, family)].Kind != KindLock {
 		return false
 	}

@@ -93,6 +93,7 @@ func (r *ring) push(s trend.Summary) {
 		r.merging = append(r.merging, r.fine[0])
 		r.merged++
 	}
+
 	r.fine = appendWithin(r.fine, r.packer.Pack(s), finePoints)
 	if r.merged == perCoarse {
 		r.endCoarse()
@@ -105,12 +106,15 @@ func (r *ring) push(s trend.Summary) {
 
 func (r *ring) endCoarse() {
 	r.coarse = appendWithin(r.coarse, r.packer.Pack(coarseStepOf(trend.AppendUnpacked(nil, r.merging...))), coarse)
-	r.merging, r.merged = nil, 0
+	r.merging = nil
+	r.merged = 0
 }
 
 func coarseStepOf(steps []trend.Summary) trend.Summary {
 	s := trend.Merge(steps, trend.Digests)
-	s.NamedLoad, s.Templates, s.Sessions.Senders = nil, nil, nil // only the history on disk keeps older ones
+	s.NamedLoad = nil
+	s.Templates = nil
+	s.Sessions.Senders = nil // only the history on disk keeps older ones
 	return s
 }
 
@@ -178,7 +182,8 @@ type Owner struct {
 func ownerOf(s *state.Snapshot, in *state.InstanceStatus) Owner {
 	o := Owner{Namespace: in.Namespace, Pod: in.Pod}
 	if in.Declared != nil {
-		o.Policy, o.Thresholds = in.Declared.Policy, in.Declared.Alerting.Thresholds
+		o.Policy = in.Declared.Policy
+		o.Thresholds = in.Declared.Alerting.Thresholds
 	}
 	// A server that no policy selects can also run in a pod.
 	inPod := in.Source == "kubernetes" || s.LimitsWriter != "" && strings.Contains(in.Cgroup.Path, "kubepods")
@@ -203,6 +208,7 @@ func (b *Book) Add(s *state.Snapshot) {
 	for i := range s.Instances {
 		b.add(s, withoutExcused(&s.Instances[i]))
 	}
+
 	for id, r := range b.rings {
 		if !r.seen.Equal(s.Time) {
 			r.missed = s.Time
@@ -213,6 +219,7 @@ func (b *Book) Add(s *state.Snapshot) {
 			delete(b.rings, id)
 		}
 	}
+
 	for len(b.rings) > maxInstances {
 		b.dropOldest()
 	}
@@ -222,6 +229,7 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 	if b.rings[in.ID] == nil {
 		b.inherit(s, in)
 	}
+
 	r := b.rings[in.ID]
 	if r == nil {
 		r = &ring{last: trend.StepSampleOf(s, in), seen: s.Time, podUID: in.PodUID, sessions: sessionSummaryOf(in)}
@@ -230,32 +238,41 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 		b.rings[in.ID] = r
 		return
 	}
+
 	// r.seen has a reading of the monotonic clock, and r.Last has none.
 	clockSet := (s.Time.Sub(r.seen) - s.Time.Sub(r.Last)).Abs() > maxClockStep
 	if !clockSet && r.wasDown(in, s.Time) {
 		r.downtime = s.Time.Sub(r.last.Time)
 	}
+
 	r.seen = s.Time
 	r.podUID = in.PodUID
 	r.update(s, in)
 	r.roles.observe(in, s.Time)
-	r.operations, r.statements = in.Operations, in.Statements
+	r.operations = in.Operations
+	r.statements = in.Statements
 	if st := in.Statements; st != nil && st.Unlisted != nil && !st.Unlisted.Until.Equal(r.unlisted) {
 		r.unlisted = st.Unlisted.Until
 		r.days.open(r.last.Time).addUnlisted(st.Unlisted)
 	}
+
 	r.high = r.high.Highest(trend.GaugesOf(in))
 	r.peers = r.peers.Plus(in.PeerTraffic)
-	r.sessions, r.blocking = r.sessions.Plus(sessionSummaryOf(in)), nil
+	r.sessions = r.sessions.Plus(sessionSummaryOf(in))
+	r.blocking = nil
 	if in.Sessions != nil {
-		r.blocking, r.load = in.Sessions.Blocking, trend.AddLoad(r.load, in.Sessions.Sampled)
+		r.blocking = in.Sessions.Blocking
+		r.load = trend.AddLoad(r.load, in.Sessions.Sampled)
 	}
+
 	r.changes = trend.JoinChanges(r.changes, in.Changes)
 	r.errorLog = r.errorLog.Plus(in.ErrorLog)
 	r.disturbance |= in.Interval.Disturbance
 	if in.Statements != nil && in.Err == "" {
-		r.readable, r.readableAt = in, s.Time
+		r.readable = in
+		r.readableAt = s.Time
 	}
+
 	since := s.Time.Sub(r.last.Time)
 	if since >= minSampleAge {
 		r.earlier = nil
@@ -263,10 +280,12 @@ func (b *Book) add(s *state.Snapshot, in *state.InstanceStatus) {
 	if !clockSet && since >= 0 && (since < MinStep || in.Deferred) {
 		return
 	}
+
 	now := trend.StepSampleOf(s, in)
 	if since < 0 {
 		r.forgetAfter(now.Time)
 	}
+
 	follows := !clockSet && since > 0 && since <= trend.MaxGap
 	if follows && knowsMore(&r.last, &now) {
 		return // retry at the next tick, which makes the step longer
@@ -302,19 +321,25 @@ func (r *ring) endStep(now trend.Sample, follows bool) {
 		step.Gauges = step.Gauges.Highest(r.high)
 		step.PeerTraffic = r.peers.Slowest()
 		step.Activity.RoundTrip = r.roundTrips.current(step.Activity.RoundTrip, r.peers)
-		step.Sessions, r.sessions = r.sessions, trend.SessionSummary{}
+		step.Sessions = r.sessions
+		r.sessions = trend.SessionSummary{}
 		step.Sessions.Senders = topSenders(step.Sessions.Senders)
 		step.Clients = trend.ClientsOf(r.peers, step.Sessions.Ended)
-		step.ErrorLog, r.errorLog = r.errorLog, state.ErrorLog{}
+		step.ErrorLog = r.errorLog
+		r.errorLog = state.ErrorLog{}
 		step.Restarts += r.replaced
 		step.Downtime = r.downtime
 		r.downtime = 0
 		step.OOMKills += r.killed
-		step.NamedLoad, step.Changes, step.Disturbance = trend.TopNames(r.load), r.changes, r.disturbance
+		step.NamedLoad = trend.TopNames(r.load)
+		step.Changes = r.changes
+		step.Disturbance = r.disturbance
 		if step.Statements {
 			step.Changes = trend.JoinChanges(step.Changes, schemaChanges)
 		}
-		r.replaced, r.killed, r.changes = 0, 0, nil
+		r.replaced = 0
+		r.killed = 0
+		r.changes = nil
 		r.push(step)
 		r.keepTexts(&step, &now)
 	} else if now.MainPID != r.last.MainPID {
@@ -322,7 +347,11 @@ func (r *ring) endStep(now trend.Sample, follows bool) {
 		r.killed += trend.PodKills(&r.last, &now)
 	}
 
-	r.last, r.high, r.peers, r.load, r.disturbance = now, trend.Gauges{}, state.PeerTraffic{}, nil, 0
+	r.last = now
+	r.high = trend.Gauges{}
+	r.peers = state.PeerTraffic{}
+	r.load = nil
+	r.disturbance = 0
 }
 
 // knowsMore reports whether s has statements or limits that could not be read for the later sample.
@@ -384,10 +413,12 @@ func (b *Book) AppendSince(steps []trend.Summary, id string, t time.Time, whole 
 	if r == nil {
 		return steps
 	}
+
 	first := len(r.fine)
 	for first > 0 && r.fine[first-1].Start.After(t) {
 		first--
 	}
+
 	steps = slices.Grow(steps, len(r.fine)-first)
 	for i := first; i < len(r.fine); i++ {
 		steps = r.fine[i].AppendTo(steps, len(r.fine)-i <= whole)
@@ -418,17 +449,30 @@ func (b *Book) history(id string, withRestored bool) (History, error) {
 	if r == nil || len(r.fine) == 0 {
 		return History{}, fmt.Errorf("%w of %q: the first measurements are available %v after discovery", ErrUnknown, id, trend.Step)
 	}
-	h := History{ID: id, Key: r.Key, Name: r.Name, Engine: r.Engine, Owner: r.Owner, Roles: slices.Clone(r.roles.steps), Texts: map[string]string{}}
-	h.TLSShare, h.Rules, h.Days = r.last.TLSShare, r.Rules, r.days.clone()
+
+	h := History{
+		ID:     id,
+		Key:    r.Key,
+		Name:   r.Name,
+		Engine: r.Engine,
+		Owner:  r.Owner,
+		Roles:  slices.Clone(r.roles.steps),
+		Texts:  map[string]string{},
+	}
+	h.TLSShare = r.last.TLSShare
+	h.Rules = r.Rules
+	h.Days = r.days.clone()
 	h.TLSText = r.statements != nil && r.statements.TLSText != nil
 	h.Points = make([]trend.Summary, 0, len(r.restored)+len(r.coarse)+1+len(r.fine))
 	if withRestored {
 		h.Points = trend.AppendUnpacked(h.Points, r.restored...)
 	}
+
 	h.Points = trend.AppendUnpacked(h.Points, r.coarse...)
 	if len(r.merging) > 0 {
 		h.Points = append(h.Points, trend.Merge(trend.AppendUnpacked(nil, r.merging...), trend.StepDigests))
 	}
+
 	h.Points = trend.AppendUnpacked(h.Points, r.fine...)
 	now := r.last
 	h.Current = trend.Summary{Start: r.last.Time, Length: r.seen.Sub(r.last.Time), Sessions: r.sessions}
@@ -436,6 +480,7 @@ func (b *Book) history(id string, withRestored bool) (History, error) {
 	if r.statements != nil && r.last.Statements {
 		now = h.Current.SetStatements(r.last, r.operations, r.statements)
 	}
+
 	maps.Copy(h.Texts, r.texts)
 	now.AddTexts(h.Texts)
 	return h, nil

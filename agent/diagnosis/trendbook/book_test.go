@@ -37,10 +37,12 @@ func TestAStepIsLongerWhereSomethingCouldNotBeReadOnce(t *testing.T) {
 		require.Equal(t, uint64(2000), p.Total.Calls)
 		require.Zero(t, p.OOMKills, "these were before")
 	}
+
 	// What stays unknown does not hold up the rest.
 	for i := range time.Duration(6) {
 		look((5+i)*trend.Step, func(s *state.Snapshot) { s.Instances[0].Statements = nil })
 	}
+
 	h, err = b.History("i0")
 	require.NoError(t, err)
 	last := h.Points[len(h.Points)-1]
@@ -59,13 +61,15 @@ func TestAnInstanceThatWasAwayLeavesAGap(t *testing.T) {
 		}
 		b.Add(s)
 	}
+
 	h, err := b.History("i0")
 	require.NoError(t, err)
 	require.Len(t, h.Points, 3)
 	require.Equal(t, begin.Add(trend.Step), h.Points[0].End())
 	require.Equal(t, begin.Add(50*time.Minute), h.Points[1].Start)
 	require.Equal(t, trend.Step, h.Points[1].Length)
-	require.Equal(t, []int{0, 1, 0}, []int{h.Points[0].Restarts, h.Points[1].Restarts, h.Points[2].Restarts}, "another server came in the gap")
+	require.Equal(t, []int{0, 1, 0}, []int{h.Points[0].Restarts, h.Points[1].Restarts, h.Points[2].Restarts},
+		"another server came in the gap")
 }
 
 func TestAKillThatEndsTheContainerIsCountedByItsPod(t *testing.T) {
@@ -75,9 +79,12 @@ func TestAKillThatEndsTheContainerIsCountedByItsPod(t *testing.T) {
 			s := snapshot(at, 1, 1)
 			in := &s.Instances[0]
 			// The first kill is of another container.
-			in.MainPID, in.Cgroup.ID, in.Resources.PodOOMKills = 7+i/2, uint64(7+i/2), new(int64(min(i, 2)))
+			in.MainPID = 7 + i/2
+			in.Cgroup.ID = uint64(7 + i/2)
+			in.Resources.PodOOMKills = new(int64(min(i, 2)))
 			b.Add(s)
 		}
+
 		h, err := b.History("i0")
 		require.NoError(t, err)
 		require.Zero(t, h.Points[0].OOMKills)
@@ -90,7 +97,10 @@ func TestPodLimitOwner(t *testing.T) {
 		s := snapshot(0, 1, 1)
 		s.LimitsWriter = writer
 		in := &s.Instances[0]
-		in.Source, in.Cgroup.Path, in.Namespace, in.Pod = source, path, "shop", "orders-0"
+		in.Source = source
+		in.Cgroup.Path = path
+		in.Namespace = "shop"
+		in.Pod = "orders-0"
 		in.Declared = &state.Declared{Policy: "shop/orders"}
 		return ownerOf(s, in)
 	}
@@ -107,13 +117,25 @@ func snapshot(at time.Duration, n, digests int) *state.Snapshot {
 	s := &state.Snapshot{Time: begin.Add(at), Probe: state.Probe{Mode: "fentry"}}
 	calls := uint64(at/time.Second) + 1
 	for i := range n {
-		in := state.InstanceStatus{Instance: state.Instance{ID: fmt.Sprint("i", i)}, Statements: &state.Statements{InFlight: int(at/time.Second) % 10}}
-		in.Operations = []state.Operation{{Name: "select", Count: 100 * calls, Sum: time.Duration(calls) * time.Millisecond, Native: map[int]uint64{-70: 100 * calls}}}
+		in := state.InstanceStatus{
+			Instance:   state.Instance{ID: fmt.Sprint("i", i)},
+			Statements: &state.Statements{InFlight: int(at/time.Second) % 10},
+		}
+		in.Operations = []state.Operation{
+			{Name: "select", Count: 100 * calls, Sum: time.Duration(calls) * time.Millisecond, Native: map[int]uint64{-70: 100 * calls}},
+		}
 		for d := range digests {
 			in.Statements.Digests = append(in.Statements.Digests, state.Digest{
-				ID: fmt.Sprintf("%016x", d), Text: "SELECT ?", Duration: state.Distribution{Count: calls, Sum: time.Duration(calls) * time.Duration(d), Native: map[int]uint64{-20: calls}},
+				ID:   fmt.Sprintf("%016x", d),
+				Text: "SELECT ?",
+				Duration: state.Distribution{
+					Count:  calls,
+					Sum:    time.Duration(calls) * time.Duration(d),
+					Native: map[int]uint64{-20: calls},
+				},
 			})
 		}
+
 		for c := range 6 {
 			in.Statements.Errors = append(in.Statements.Errors, state.ErrorCount{Code: fmt.Sprint("4000", c), Count: calls})
 		}
@@ -128,6 +150,7 @@ func TestAHistoryIsFineThenCoarseWithoutOverlap(t *testing.T) {
 	for at := time.Duration(0); at <= hours*time.Hour; at += trend.Step / 2 {
 		b.Add(snapshot(at, 1, 30))
 	}
+
 	h, err := b.History("i0")
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, len(h.Points), finePoints+coarse)
@@ -135,6 +158,7 @@ func TestAHistoryIsFineThenCoarseWithoutOverlap(t *testing.T) {
 	for i := 1; i < len(h.Points); i++ {
 		require.Equal(t, h.Points[i-1].End(), h.Points[i].Start)
 	}
+
 	last := h.Points[len(h.Points)-1]
 	require.Equal(t, trend.Step, last.Length)
 	require.Equal(t, begin.Add(hours*time.Hour), last.End())
@@ -163,7 +187,8 @@ func TestTheUnfinishedStepHasAbandonedAndRunningStatements(t *testing.T) {
 	b.Add(snapshot(trend.Step, 1, 1))
 	s := snapshot(trend.Step+time.Second, 1, 1)
 	st := s.Instances[0].Statements
-	st.Abandoned, st.Running = 3, []state.RunningStatement{{Digest: "r", Text: "select ?", Age: time.Minute}}
+	st.Abandoned = 3
+	st.Running = []state.RunningStatement{{Digest: "r", Text: "select ?", Age: time.Minute}}
 	b.Add(s)
 	h, err := b.History("i0")
 	require.NoError(t, err)
@@ -196,6 +221,7 @@ func TestFiftyInstancesStayWithinTheirMemory(t *testing.T) {
 	for at := time.Duration(0); at < 6*time.Hour+30*time.Minute; at += trend.Step {
 		b.Add(snapshot(at, 50, trend.StepDigests))
 	}
+
 	used := heap() - before
 	require.Len(t, b.rings, 50)
 	t.Logf("%.1f MB", float64(used)/1e6)

@@ -48,6 +48,7 @@ func (c *conditions) observe(log *changeLog, faults []state.Fault, in *state.Ins
 		}
 		c.role = role
 	}
+
 	c.observeLabel(log, in)
 	capped := in.Isolation != nil && in.Isolation.Capped
 	if capped && !c.capped {
@@ -91,12 +92,14 @@ func (c *conditions) observeFaults(log *changeLog, faults []state.Fault, id stri
 		if c.faults == nil {
 			c.faults = map[string]bool{}
 		}
+
 		ended := f.Phase == state.FaultEnded
 		c.faults[f.UID] = ended
 		hadEnded, seen := before[f.UID]
 		if ended && (hadEnded || !seen && log.since.Sub(f.Ended) > trend.MaxGap) {
 			continue
 		}
+
 		log.disturbance |= state.DisturbedByFault
 		if !seen {
 			log.add(f.Started, state.ChangeFault, f.Kind+" started")
@@ -112,7 +115,8 @@ func (c *conditions) observeSize(log *changeLog, in *state.InstanceStatus, cpuCa
 		return // the limits are unknown, or may be those of the fault
 	}
 	r := &in.Resources
-	was, is := c.size, size{known: true, millicores: r.CPUMillicores, memoryBytes: r.MemoryLimitBytes, cpus: r.CPUs}
+	was := c.size
+	is := size{known: true, millicores: r.CPUMillicores, memoryBytes: r.MemoryLimitBytes, cpus: r.CPUs}
 	if in.Declared != nil {
 		is.io = in.Declared.Limits
 	}
@@ -120,13 +124,15 @@ func (c *conditions) observeSize(log *changeLog, in *state.InstanceStatus, cpuCa
 		is.millicores = was.millicores
 	}
 
-	c.size, c.cpuCapped = is, cpuCapped
+	c.size = is
+	c.cpuCapped = cpuCapped
 	if !was.known || is == was {
 		return
 	}
 
 	log.disturbance |= state.DisturbedByNewLimits
-	from, to := was.texts(), is.texts()
+	from := was.texts()
+	to := is.texts()
 	for i, name := range [...]string{"CPU limit", "memory limit", "cpuset"} {
 		if from[i] != to[i] {
 			log.add(log.now, state.ChangeResize, name+" from "+cmp.Or(from[i], "none")+" to "+cmp.Or(to[i], "none"))

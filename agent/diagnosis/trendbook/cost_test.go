@@ -37,9 +37,12 @@ func TestTextsStayWithTheirFineSteps(t *testing.T) {
 // idleTicks returns a function that adds a tick of an instance whose 150 digests no longer run.
 func idleTicks() func() {
 	var intervals Intervals
-	b, s := NewBook(), snapshot(0, 1, 150)
+	b := NewBook()
+	s := snapshot(0, 1, 150)
 	in := &s.Instances[0]
-	in.Sessions, in.UsageBefore, in.Usage = &state.Sessions{}, &state.Usage{}, &state.Usage{Time: begin}
+	in.Sessions = &state.Sessions{}
+	in.UsageBefore = &state.Usage{}
+	in.Usage = &state.Usage{Time: begin}
 	return func() {
 		s.Time = s.Time.Add(time.Second)
 		intervals.Report(s)
@@ -66,10 +69,13 @@ func TestAnIntervalHasRunningStatementsOnce(t *testing.T) {
 	for age := range time.Duration(5) {
 		s := snapshot(age*time.Second, 1, 0)
 		st := s.Instances[0].Statements
-		st.OldestInFlight, st.Load.Disk = age*time.Second, age*time.Second
+		st.OldestInFlight = age * time.Second
+		st.Load.Disk = age * time.Second
 		if age == 4 {
-			st.OldestInFlight, st.Time = 0, st.Load
+			st.OldestInFlight = 0
+			st.Time = st.Load
 		}
+
 		intervals.Report(s)
 		v := s.Instances[0].Interval
 		require.Equal(t, min(age, 1)*time.Second, v.Waits().Disk)

@@ -11,7 +11,9 @@ import (
 
 const (
 	// A digest has drifted if its calls cost driftFactor times as much as before, for driftShare of driftPeriod.
-	driftFactor, driftShare, driftPeriod = 2, 0.75, time.Hour
+	driftFactor = 2
+	driftShare  = 0.75
+	driftPeriod = time.Hour
 	// referenceCalls makes it unlikely that all earlier calls had unusual arguments.
 	referenceCalls = 100
 )
@@ -32,6 +34,7 @@ func (h *History) Drifts(now time.Time) (all []Drift) {
 	if first < 0 {
 		return nil
 	}
+
 	recent := h.Points[first:]
 	sum := trend.Merge(recent, trend.StepDigests)
 	for i := range sum.Digests {
@@ -43,6 +46,7 @@ func (h *History) Drifts(now time.Time) (all []Drift) {
 			all = append(all, d)
 		}
 	}
+
 	slices.SortStableFunc(all, func(a, b Drift) int { return cmp.Compare(b.Added, a.Added) })
 	return all
 }
@@ -64,7 +68,8 @@ func (h *History) Cheapest(id string, t time.Time) (lowest trend.Cost, until tim
 		d, _ := day.digest(id)
 		c := d.cost(day.Observed)
 		if d.TimedCalls >= referenceCalls && !day.Until.After(t) && (until.IsZero() || c.Mean < lowest.Mean) {
-			lowest, until = c, day.Until
+			lowest = c
+			until = day.Until
 		}
 	}
 	if lifetime, end := h.beforePoints(id); until.IsZero() && lifetime.Calls >= referenceCalls {

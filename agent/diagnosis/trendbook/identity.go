@@ -34,8 +34,13 @@ func KeyOf(in *state.Instance) string {
 }
 
 func (x *Identity) update(s *state.Snapshot, in *state.InstanceStatus) {
-	x.Key, x.ID, x.Name, x.Engine, x.Owner = KeyOf(&in.Instance), in.ID, in.Name, string(in.Engine), ownerOf(s, in)
-	x.First, x.Last = cmp.Or(x.First, s.Time.Round(0)), s.Time.Round(0)
+	x.Key = KeyOf(&in.Instance)
+	x.ID = in.ID
+	x.Name = in.Name
+	x.Engine = string(in.Engine)
+	x.Owner = ownerOf(s, in)
+	x.First = cmp.Or(x.First, s.Time.Round(0))
+	x.Last = s.Time.Round(0)
 
 	x.Rules = ""
 	if in.Declared != nil {

@@ -55,7 +55,8 @@ func (iv *Intervals) report(next *state.Snapshot, in *state.InstanceStatus) {
 	sum := trend.Between(&t.sample, &now, 0)
 	v := sum.Interval()
 	if sum.Statements && max(t.sample.OldestInFlight, now.OldestInFlight) >= longStatement {
-		v.HasLong, v.Elapsed = true, sum.LoadSplit
+		v.HasLong = true
+		v.Elapsed = sum.LoadSplit
 	}
 	if v.Length <= 0 || v.Length > maxTick || now.Cgroup != t.sample.Cgroup {
 		v = state.Interval{OOMKills: v.OOMKills, Restarted: v.Restarted}
@@ -76,8 +77,10 @@ func (iv *Intervals) report(next *state.Snapshot, in *state.InstanceStatus) {
 	if v.Disturbed() {
 		t.lastDisturbed = next.Time
 	}
-	t.sample, v.LastDisturbed = now, t.lastDisturbed
-	in.Interval, in.Changes = v, log.changes
+	t.sample = now
+	v.LastDisturbed = t.lastDisturbed
+	in.Interval = v
+	in.Changes = log.changes
 }
 
 // setSampledWaits extends the latest rates of the sampled waits over a tick.
@@ -87,11 +90,15 @@ func (t *tick) setSampledWaits(v *state.Interval, in *state.InstanceStatus) {
 	}
 	if readings := [2]time.Time{in.UsageBefore.Time, in.Usage.Time}; readings != t.readings {
 		sum := trend.UsageBetween(in.UsageBefore, in.Usage)
-		t.readings, t.lately = readings, sum.Interval()
+		t.readings = readings
+		t.lately = sum.Interval()
 	}
+
 	lately := t.lately
 	extend := func(d time.Duration) time.Duration { return time.Duration(lately.Load(d) * float64(v.Length)) }
-	v.IOTime, v.IOStall, v.HasPressure = extend(lately.IOTime), extend(lately.IOStall), lately.HasPressure
+	v.IOTime = extend(lately.IOTime)
+	v.IOStall = extend(lately.IOStall)
+	v.HasPressure = lately.HasPressure
 	if v.Throttled() || !lately.Throttled() { // otherwise the delay is from throttling that has ended
 		v.RunDelay = extend(lately.RunDelay)
 	}

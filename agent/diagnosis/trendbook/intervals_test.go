@@ -27,7 +27,8 @@ func ticks(seconds int, edit func(second int, s *state.Snapshot, in *state.Insta
 
 func TestTheActiveProbeIsNotWorkload(t *testing.T) {
 	all, sum := ticks(10, func(second int, _ *state.Snapshot, in *state.InstanceStatus) {
-		n, spent := uint64(second), state.TimeSplit{CPU: time.Duration(second) * time.Millisecond}
+		n := uint64(second)
+		spent := state.TimeSplit{CPU: time.Duration(second) * time.Millisecond}
 		in.Active = &state.Active{Digests: []string{"probe", "unlisted"}}
 		in.Operations = []state.Operation{{Name: "select", Count: n, Sum: spent.CPU, Native: map[int]uint64{-79: n}}}
 		in.Statements = &state.Statements{Time: spent, Digests: []state.Digest{{
@@ -68,20 +69,25 @@ func TestRunDelayOfEndedLoadIsNotContention(t *testing.T) {
 
 func TestStepsRecordChanges(t *testing.T) {
 	all, sum := ticks(20, func(second int, s *state.Snapshot, in *state.InstanceStatus) {
-		in.Resources.CPUMillicores, in.Active = 1000, &state.Active{Role: state.RoleReplica}
+		in.Resources.CPUMillicores = 1000
+		in.Active = &state.Active{Role: state.RoleReplica}
 		s.Faults = []state.Fault{{UID: "other", Kind: "freeze", Instance: "other"}}
 		if second >= 2 {
 			in.Resources.CPUMillicores = 2000
 		}
 		if second == 4 {
-			s.Faults, in.Resources.CPUMillicores = []state.Fault{{Kind: "cpu-throttle", Instance: in.ID}}, 10
+			s.Faults = []state.Fault{{Kind: "cpu-throttle", Instance: in.ID}}
+			in.Resources.CPUMillicores = 10
 		} else if second > 4 {
 			s.Faults = []state.Fault{{Kind: "cpu-throttle", Instance: in.ID, Phase: state.FaultEnded}}
 		}
+
 		in.Isolation = &state.Isolation{Capped: second == 7}
 		if second >= 12 {
-			in.MainPID, in.Active.Role = 2, state.RolePrimary
-			in.Operations = append(in.Operations, state.Operation{Name: "ddl", Count: 1}, state.Operation{Name: "ddl", Count: 5, Error: true})
+			in.MainPID = 2
+			in.Active.Role = state.RolePrimary
+			in.Operations = append(in.Operations, state.Operation{Name: "ddl", Count: 1},
+				state.Operation{Name: "ddl", Count: 5, Error: true})
 			in.Statements.Digests = []state.Digest{{ID: "d", Operation: "ddl", Duration: state.Distribution{Count: 1}}}
 		}
 	})
@@ -89,6 +95,7 @@ func TestStepsRecordChanges(t *testing.T) {
 	for _, c := range sum.Changes {
 		details = append(details, c.Detail)
 	}
+
 	require.Equal(t, []string{
 		"CPU limit from 1000m to 2000m", "cpu-throttle started", "cpu-throttle ended", "capped as a noisy neighbor", "released",
 		"the server restarted", "from replica to primary", "digest d",

@@ -15,16 +15,22 @@ func TestStepsKeepTheSlowestPeers(t *testing.T) {
 	traffic := state.PeerTraffic{Polled: time.Second, Counted: true, Resets: 1}
 	for i := range 20 {
 		traffic.Peers = append(traffic.Peers, state.Peer{
-			Address: netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), RoundTripSum: time.Duration(i) * time.Millisecond, Samples: 1, Connections: 1,
+			Address:      netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}),
+			RoundTripSum: time.Duration(i) * time.Millisecond,
+			Samples:      1,
+			Connections:  1,
 		})
 	}
-	b, start := NewBook(), time.Now()
+
+	b := NewBook()
+	start := time.Now()
 	for tick := range 21 {
 		b.Add(&state.Snapshot{
 			Time:      start.Add(time.Duration(tick) * time.Second),
 			Instances: []state.InstanceStatus{{Instance: state.Instance{ID: "db"}, PeerTraffic: traffic}},
 		})
 	}
+
 	step, ok := b.Last("db")
 	require.True(t, ok)
 	got := step.PeerTraffic

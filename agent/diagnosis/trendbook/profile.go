@@ -15,7 +15,8 @@ const (
 	ProfileDays = 8
 	dayLength   = 24 * time.Hour
 	// A day has at most maxDayDigests. Those above maxLightDigests must be heavy.
-	maxLightDigests, maxDayDigests = 1000, 1200
+	maxLightDigests = 1000
+	maxDayDigests   = 1200
 	// heavySessions is the load from which a digest counts as heavy in a step.
 	heavySessions = 0.1
 )
@@ -103,6 +104,7 @@ func (d *Day) join(o Day) {
 	if o.Until.After(d.Until) {
 		d.Until = o.Until
 	}
+
 	d.Observed += o.Observed
 	d.Hours |= o.Hours
 	d.Calls += o.Calls
@@ -120,7 +122,9 @@ func (d *Day) add(s *trend.Summary, hasUnlisted bool) {
 	if !s.Statements {
 		return
 	}
-	hour, unnamed := hourBit(s.Start), s.Total.Calls
+
+	hour := hourBit(s.Start)
+	unnamed := s.Total.Calls
 	for i := range s.Digests {
 		x := &s.Digests[i]
 		if !state.IsSpecialDigest(x.ID) {

@@ -36,17 +36,21 @@ func newWorkload() *workload {
 
 func (s *workload) run(length time.Duration, all ...calls) {
 	for range length / trend.MaxGap {
-		s.now, s.digests = s.now.Add(trend.MaxGap), slices.Clone(s.digests)
+		s.now = s.now.Add(trend.MaxGap)
+		s.digests = slices.Clone(s.digests)
 		for _, c := range all {
 			i := slices.IndexFunc(s.digests, func(d state.Digest) bool { return d.ID == c.id })
 			if i < 0 {
-				i, s.digests = len(s.digests), append(s.digests, state.Digest{ID: c.id})
+				i = len(s.digests)
+				s.digests = append(s.digests, state.Digest{ID: c.id})
 			}
-			d, n := &s.digests[i], c.rate*uint64(trend.MaxGap.Seconds())
+			d := &s.digests[i]
+			n := c.rate * uint64(trend.MaxGap.Seconds())
 			d.Time = d.Time.Plus(state.TimeSplit{CPU: time.Duration(n) * c.cpu, Asleep: time.Duration(n) * c.asleep})
 			d.Duration = state.Distribution{Count: d.Calls() + n, Sum: d.Time.Total()}
 			s.total.Count += n
 		}
+
 		s.Add(&state.Snapshot{Time: s.now, Instances: []state.InstanceStatus{{
 			Operations: []state.Operation{s.total}, Statements: &state.Statements{Digests: s.digests, Unlisted: s.unlisted},
 		}}})
@@ -73,7 +77,8 @@ func requireUsual(t *testing.T, h *History, want calls, onset time.Time) {
 func TestAStatementOutsideTheStepsIsKnown(t *testing.T) {
 	for name, idle := range map[string]time.Duration{"at once": 0, "across midnight": 12*time.Hour - 7*time.Minute} {
 		t.Run(name, func(t *testing.T) {
-			s, all := newWorkload(), []calls{{id: "lookup", rate: 20, cpu: ms / 10}}
+			s := newWorkload()
+			all := []calls{{id: "lookup", rate: 20, cpu: ms / 10}}
 			for i := range 2 * trend.StepDigests {
 				all = append(all, calls{id: fmt.Sprint(i), rate: 20, cpu: ms})
 			}
@@ -114,7 +119,8 @@ func TestNothingIsNewWithoutEvidence(t *testing.T) {
 
 func TestAWeekShowsDriftsAndScheduledJobs(t *testing.T) {
 	const hours = 9 * 24
-	s, found := newWorkload(), time.Duration(0)
+	s := newWorkload()
+	found := time.Duration(0)
 	for hour := range time.Duration(hours) {
 		all := []calls{
 			{id: "poll", rate: 10, cpu: 20*ms + hour*ms/2},
@@ -128,12 +134,15 @@ func TestAWeekShowsDriftsAndScheduledJobs(t *testing.T) {
 			all[4].cpu = 100 * ms
 			all = append(all, calls{id: "nightly", rate: 2, cpu: 500 * ms})
 		}
+
 		onset := s.now
 		s.run(time.Hour-trend.MaxGap, all...)
-		h, middle := s.read(t), onset.Add(29*time.Minute)
+		h := s.read(t)
+		middle := onset.Add(29 * time.Minute)
 		if atNight || hour%24 > 5 {
 			require.Equal(t, atNight && hour > 24, h.Recurs("nightly", middle), hour)
 		}
+
 		require.Equal(t, hour > 0 && hour <= 3, h.IsNew("nightly", onset), hour)
 		require.False(t, h.Recurs("poll", middle), "it always runs")
 		for _, d := range h.Drifts(s.now) {
@@ -144,12 +153,15 @@ func TestAWeekShowsDriftsAndScheduledJobs(t *testing.T) {
 		}
 		s.run(trend.MaxGap, all...)
 	}
+
 	require.InDelta(t, hours-53, found, 2, "from the hour in which it has doubled")
 	require.Len(t, s.Days(""), ProfileDays)
 }
 
 func TestADriftLastsAndEnds(t *testing.T) {
-	s, cheap, expensive := newWorkload(), calls{id: "a", rate: 10, cpu: ms}, calls{id: "a", rate: 10, cpu: 100 * ms}
+	s := newWorkload()
+	cheap := calls{id: "a", rate: 10, cpu: ms}
+	expensive := calls{id: "a", rate: 10, cpu: 100 * ms}
 	s.run(dayLength, cheap)
 	s.run(30*time.Minute, expensive)
 	require.Empty(t, s.read(t).Drifts(s.now))

@@ -10,7 +10,8 @@ const (
 	// wholeDay is how much of a day must be observed for its averages to include the daily peaks.
 	wholeDay = 20 * time.Hour
 	// A day is quiet if a digest had less than quietShare of its present calls. A weekend has weekendDays of them.
-	quietShare, weekendDays = 0.75, 2
+	quietShare  = 0.75
+	weekendDays = 2
 )
 
 // LastDay returns the cost of a digest over about 24 hours: today's calls, and as many of yesterday's as make up a day.

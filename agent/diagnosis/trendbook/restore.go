@@ -19,16 +19,19 @@ func (b *Book) Restore(id string, steps []trend.Summary, days []Day) {
 		}
 		restored = append(restored, k.Pack(s))
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	r := b.rings[id]
 	if r == nil {
 		return
 	}
+
 	var all profile
 	for _, day := range slices.Concat(days, r.days) {
 		all.open(day.From).join(day)
 	}
+
 	r.days = all
 	if len(restored) > 0 { // an instance is restored again if its key changes
 		r.restored = restored

@@ -35,6 +35,7 @@ func (r *roles) observe(in *state.InstanceStatus, now time.Time) {
 	if in.MainPID != r.pid && r.pid != 0 {
 		r.gone(now) // the server restarted, so existing probe results are stale
 	}
+
 	r.pid = in.MainPID
 	next := RoleStep{Since: now}
 	if a := in.Active; a != nil && a.Up != nil {
@@ -69,8 +70,10 @@ func (r *roles) push(next RoleStep) {
 		r.steps = append(r.steps, next)
 		r.steps = slices.Delete(r.steps, 0, max(0, len(r.steps)-maxRoles))
 	}
+
 	if next.Since.After(r.lastSeen) {
-		r.lastSeen, r.before = next.Since, r.lastSeen
+		r.before = r.lastSeen
+		r.lastSeen = next.Since
 	}
 }
 

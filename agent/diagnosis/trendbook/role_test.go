@@ -26,7 +26,11 @@ func newServer(t *testing.T) *server {
 // answers has a probe end now, with a role or with "" in silence.
 func (s *server) answers(role string) {
 	up := role != ""
-	s.in.Active = &state.Active{Up: &up, Role: role, Probes: []state.ActiveProbe{{Kind: state.ProbeRead, Ended: s.now}, {Kind: state.ProbeWrite, Ended: s.now.Add(time.Hour)}}}
+	s.in.Active = &state.Active{
+		Up:     &up,
+		Role:   role,
+		Probes: []state.ActiveProbe{{Kind: state.ProbeRead, Ended: s.now}, {Kind: state.ProbeWrite, Ended: s.now.Add(time.Hour)}},
+	}
 }
 
 // goes on for so many seconds.
@@ -109,7 +113,8 @@ func TestAServerThatIsGoneIsSilent(t *testing.T) {
 	s.in = nil
 	s.goes(4)
 	s.in = was
-	s.in.MainPID, s.in.Active = 8, nil
+	s.in.MainPID = 8
+	s.in.Active = nil
 	s.goes(5) // its agent has not asked it yet
 	s.answers("replica")
 	s.goes(1)

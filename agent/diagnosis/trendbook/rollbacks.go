@@ -34,10 +34,13 @@ func WithheldRollbacks(points []trend.Summary) []uint64 {
 		if rate := p.Rate(p.Activity.Commits); rate >= minCommitRate {
 			commitRates = append(commitRates, rate)
 		}
+
 		if !attemptsInVain(p, all[i], commitRates) {
-			suspects, readsNothing = nil, false
+			suspects = nil
+			readsNothing = false
 			continue
 		}
+
 		// Not every step has a reading of the pages, so one that has few also confirms the earlier steps.
 		pages := p.Activity.CacheHits + p.Activity.CacheMisses
 		suspects = append(suspects, i)

@@ -13,17 +13,22 @@ import (
 )
 
 func TestIdleConnectionsDoNotProlongANetworkDelay(t *testing.T) {
-	const slow, fast = 400 * time.Millisecond, time.Millisecond
+	const (
+		slow = 400 * time.Millisecond
+		fast = time.Millisecond
+	)
 	pool := state.Peer{Address: netip.MustParseAddr("10.0.0.1"), Connections: 2}
 	replica := state.Peer{Address: netip.MustParseAddr("10.0.0.2"), Connections: 1}
 	using := func(p state.Peer, rtt time.Duration) state.Peer {
-		p.RoundTripSum, p.Samples = rtt*time.Duration(p.Connections), p.Connections
+		p.RoundTripSum = rtt * time.Duration(p.Connections)
+		p.Samples = p.Connections
 		return p
 	}
 	polled := func(peers ...state.Peer) state.PeerTraffic {
 		return state.PeerTraffic{Polled: time.Second, Peers: peers}
 	}
-	b, now := NewBook(), time.Now()
+	b := NewBook()
+	now := time.Now()
 	add := func(kernel time.Duration, traffic state.PeerTraffic) {
 		in := state.InstanceStatus{Instance: state.Instance{ID: "db"}, PeerTraffic: traffic}
 		in.Usage = &state.Usage{Survey: &state.Survey{Connections: &state.Connections{MeanRoundTrip: kernel}}}

@@ -11,8 +11,10 @@ import (
 
 // These are the kinds and default thresholds of package explain's findings about one session.
 const (
-	kindLock, lastingLock               = "lock-shaped-wait", 5 * time.Second
-	kindTransaction, lastingTransaction = "old-transaction", 5 * time.Minute
+	kindLock           = "lock-shaped-wait"
+	lastingLock        = 5 * time.Second
+	kindTransaction    = "old-transaction"
+	lastingTransaction = 5 * time.Minute
 )
 
 // SeverityFor returns the severity of the first rule for a kind of finding that a session causes, or "". An unknown
@@ -33,7 +35,10 @@ func withoutExcused(in *state.InstanceStatus) *state.InstanceStatus {
 	if in.Declared == nil || in.Declared.FindingRules == "" || in.Sessions == nil {
 		return in
 	}
-	rules, out, s := in.Declared.FindingRules.List(), *in, *in.Sessions
+
+	rules := in.Declared.FindingRules.List()
+	out := *in
+	s := *in.Sessions
 	excused := func(kind string, x state.Session) bool {
 		severity := SeverityFor(rules, kind, x)
 		return severity == state.Silenced || severity == "notice"
@@ -43,6 +48,7 @@ func withoutExcused(in *state.InstanceStatus) *state.InstanceStatus {
 	if slices.ContainsFunc(others, old) {
 		s.List = others
 	}
+
 	if b := s.Blocking; b != nil {
 		rest := state.Blocking{Time: b.Time, Guess: b.Guess, Waiting: b.Waiting}
 		for _, tree := range locktree.Trees(b.Chain) {
@@ -55,10 +61,13 @@ func withoutExcused(in *state.InstanceStatus) *state.InstanceStatus {
 				rest.Longest = min(b.Longest, max(rest.Longest, l.Age))
 			}
 		}
+
 		if rest.Longest >= lastingLock && len(rest.Chain) < len(b.Chain) {
-			s.Blocking, s.Notes = &rest, append(slices.Clip(s.Notes), "more blockers, which the policy's spec.findings excuses")
+			s.Blocking = &rest
+			s.Notes = append(slices.Clip(s.Notes), "more blockers, which the policy's spec.findings excuses")
 		}
 	}
+
 	out.Sessions = &s
 	return &out
 }

@@ -14,7 +14,10 @@ import (
 const maxChain = 6
 
 // maxSenders is the number of senders that a step keeps, and maxAdvisory that of the waits for advisory locks.
-const maxSenders, maxAdvisory = 12, 16
+const (
+	maxSenders  = 12
+	maxAdvisory = 16
+)
 
 func sessionSummaryOf(in *state.InstanceStatus) trend.SessionSummary {
 	s := in.Sessions
@@ -25,10 +28,12 @@ func sessionSummaryOf(in *state.InstanceStatus) trend.SessionSummary {
 
 	out.Senders = slices.Clone(s.Logins)
 	if in.Active != nil {
-		out.Standby, out.Tasks = in.Active.AwaitedStandby, in.Active.Tasks
+		out.Standby = in.Active.AwaitedStandby
+		out.Tasks = in.Active.Tasks
 	}
 
-	out.Holders, out.Ended = trend.HoldersOf(in), s.Ended
+	out.Holders = trend.HoldersOf(in)
+	out.Ended = s.Ended
 	if s.Blocking != nil {
 		b := *s.Blocking
 		b.Chain = advisoryLast(b.Chain)

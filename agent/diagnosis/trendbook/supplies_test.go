@@ -29,14 +29,18 @@ func TestWithheldRollbacks(t *testing.T) {
 	after := func(usual, now trend.Summary) uint64 {
 		return WithheldRollbacks([]trend.Summary{usual, usual, usual, now})[3]
 	}
-	busy, failing, loading := step(6000, 2000), step(1010, 10), step(1010, 10)
+	busy := step(6000, 2000)
+	failing := step(1010, 10)
+	loading := step(1010, 10)
 	loading.Sessions.Holders = []state.Holder{{Of: state.HeldSnapshot}}
 	require.EqualValues(t, 1000, after(busy, failing))
 	require.Zero(t, after(busy, step(150, 10)), "only health checks remain")
 	require.Zero(t, after(busy, loading), "one long transaction")
 	require.Zero(t, after(failing, failing), "it has never read a table")
-	batch, between := failing, failing
-	batch.Activity.CacheHits, between.Activity.CacheHits = 5000, 0
+	batch := failing
+	between := failing
+	batch.Activity.CacheHits = 5000
+	between.Activity.CacheHits = 0
 	require.Equal(t, []uint64{0, 0, 0}, WithheldRollbacks([]trend.Summary{busy, batch, between}), "large transactions")
 	require.Equal(t, []uint64{0, 1000, 1000, 0}, WithheldRollbacks([]trend.Summary{busy, between, failing, busy}))
 }

@@ -18,13 +18,17 @@ func (r *ring) keepTexts(step *trend.Summary, now *trend.Sample) {
 	if !outdated {
 		return
 	}
-	known, kept, steps := map[string]string{}, map[string]string{}, []trend.Summary{*step}
+
+	known := map[string]string{}
+	kept := map[string]string{}
+	steps := []trend.Summary{*step}
 	if len(r.texts) > 2*max(r.keptTexts, trend.StepDigests) {
 		maps.Copy(known, r.texts)
 		steps = trend.AppendUnpacked(nil, r.fine...)
 	} else {
 		maps.Copy(kept, r.texts)
 	}
+
 	now.AddTexts(known)
 	for i := range steps {
 		for id := range steps[i].DigestIDs {
@@ -42,7 +46,8 @@ func (r *ring) keepTexts(step *trend.Summary, now *trend.Sample) {
 // WithoutTexts returns a copy of h that has no statement text.
 func (h History) WithoutTexts() History {
 	remove := func(string) string { return "" }
-	h.Texts, h.Points = nil, slices.Clone(h.Points)
+	h.Texts = nil
+	h.Points = slices.Clone(h.Points)
 	for i := range h.Points {
 		h.Points[i].Sessions = h.Points[i].Sessions.MapTexts(remove)
 	}

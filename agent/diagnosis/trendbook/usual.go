@@ -23,7 +23,9 @@ func (d DayDigest) cost(over time.Duration) (c trend.Cost) {
 	}
 	if d.TimedCalls >= 1 {
 		perCall := func(total float32) float64 { return max(0, float64(total/d.TimedCalls)) }
-		c.Mean, c.CPU, c.Rows = trend.Seconds(perCall(d.BusySeconds)), trend.Seconds(perCall(d.CPUSeconds)), perCall(d.Rows)
+		c.Mean = trend.Seconds(perCall(d.BusySeconds))
+		c.CPU = trend.Seconds(perCall(d.CPUSeconds))
+		c.Rows = perCall(d.Rows)
 	}
 	return c
 }
@@ -42,9 +44,11 @@ func (h *History) Usual(id string, onset time.Time) (usual trend.Cost, ran bool)
 			return c, true
 		}
 	}
+
 	if lifetime, _ := h.beforePoints(id); lifetime.Calls > 0 {
 		return trend.Cost{Mean: lifetime.Mean()}, true
 	}
+
 	listed := func(s trend.Summary) bool { return s.Start.Before(before) && s.Digest(id) != nil }
 	return trend.Cost{}, ran || slices.ContainsFunc(h.Points, listed)
 }
@@ -54,6 +58,7 @@ func (h *History) IsNew(id string, onset time.Time) bool {
 	if _, ran := h.Usual(id, onset); ran || state.IsSpecialDigest(id) {
 		return false
 	}
+
 	before := h.beforeOnset(onset)
 	complete := func(d Day) bool {
 		return min(d.Observed, before.Sub(d.From)) >= minObserved && d.Unnamed <= d.Calls/callsPerUnnamed
@@ -80,17 +85,20 @@ func (h *History) beforeOnset(onset time.Time) time.Time {
 // costBefore subtracts the points after a time from their day. A digest that matters is listed in them.
 func (h *History) costBefore(day *Day, id string, before time.Time) trend.Cost {
 	d, _ := day.digest(id)
-	observed, covered := day.Observed, before
+	observed := day.Observed
+	covered := before
 	for i := range h.Points {
 		s := &h.Points[i]
 		if s.Start.Before(before) || !s.Start.Before(day.Until) || !s.Statements {
 			continue
 		}
-		observed, covered = observed-s.Length, s.End()
+		observed = observed - s.Length
+		covered = s.End()
 		if x := s.Digest(id); x != nil {
 			d.addCounts(dayDigestOf(id, s.Start, &x.Counts), -1)
 		}
 	}
+
 	if covered.Before(day.Until) {
 		return trend.Cost{} // the day continued after the period that is being examined
 	}

@@ -84,11 +84,13 @@ func (t *Text) changes(e *ledger.Entry) {
 		}
 		t.fact("%s at %s: %s", eventNames[x.Kind], clock(x.Time), t.view.ChangeText(x))
 	}
+
 	for _, x := range t.view.Arrivals(e.Since) {
 		if x.Kind == period.ChangeWrite && x.Digest != e.Digest && t.view.Touches(x, e.Digest) {
 			t.fact("a large write to one of its tables at %s: %s", clock(x.Time), t.view.ChangeText(x))
 		}
 	}
+
 	var risen []string
 	for _, x := range counters {
 		rate := func(s *period.Step) float64 { return s.Rate(x.of(s)) }
@@ -99,6 +101,7 @@ func (t *Text) changes(e *ledger.Entry) {
 	if risen != nil {
 		t.figure("also higher: %s", strings.Join(risen, ", "))
 	}
+
 	added := period.Largest(e.Now.Digests, func(d *trend.DigestSummary) float64 {
 		if d.ID == e.Digest || !t.view.History.IsNew(d.ID, e.Since) {
 			return 0

@@ -34,6 +34,7 @@ func Checked(v *period.View) []string {
 	for _, r := range v.Running() {
 		add(true, "%s", NewText(v).running(r))
 	}
+
 	add(s.CPU.Known, "CPU: %s used, %s, %s of demand throttled", Cores(s.Load(s.CPU.Total)), cpuLimit(s),
 		units.Percent(s.Interval().ThrottledShare()))
 	add(s.Limits.Known, "memory: %s in use, %s, %s killed", units.Bytes(s.Limits.MemoryInUse), memoryLimit(s),
@@ -58,7 +59,8 @@ func Checked(v *period.View) []string {
 
 // activity describes the counters of the window other than those of statements.
 func activity(v *period.View) (out []string) {
-	s, a := &v.Window, v.Window.Activity
+	s := &v.Window
+	a := v.Window.Activity
 	if a.Logins > 0 {
 		out = append(out, fmt.Sprintf("logins: %d, of which %d are known to have failed", a.Logins, a.FailedLogins))
 	}
@@ -69,9 +71,11 @@ func activity(v *period.View) (out []string) {
 		out = append(out, fmt.Sprintf("transactions: %s, mean %s, %d rolled back",
 			units.Rate(s.Rate(a.Transactions)), units.Duration(a.TransactionTime/time.Duration(a.Transactions)), a.Rollbacks))
 	}
+
 	if a.HasNetwork {
 		out = append(out, "network: "+units.Counted(int(a.Retransmissions), "TCP retransmission"))
 	}
+
 	var server []string
 	add := func(n uint64, text string) {
 		if n > 0 { // an engine without the counter also has 0

@@ -18,6 +18,7 @@ func SlowReader(t *Text, s *symptom.Symptom) {
 		t.fact("%s blocked in send on average, with %s of replies",
 			sessions(s.Load), byteRate(s.Now.Rate(s.Now.Activity.SentBytes)))
 	}
+
 	if symptom.HasLargerReplies(s.Comparison) {
 		t.say(", and replies are larger: %s, normally %s", units.Bytes(symptom.ReplySize(s.Now)), units.Bytes(symptom.ReplySize(s.Before)))
 	}

@@ -30,6 +30,7 @@ func FailedConnections(t *Text, s *symptom.Connections) {
 	if s.Code != "" {
 		t.say(" with %s", t.errorName(s.Code))
 	}
+
 	t.consequence = ", so " + t.title
 	switch s.Result {
 	case state.ResultTLSFailed:
@@ -39,6 +40,7 @@ func FailedConnections(t *Text, s *symptom.Connections) {
 	case state.ResultIdleClosed:
 		t.fact("a client that does not test such a connection loses its next request")
 	}
+
 	t.fact("%s within %s, in which the server accepted %d", units.Counted(s.Count, "connection"), units.Duration(s.Now.Length),
 		s.Now.Activity.Connections.Accepted)
 	for _, o := range s.Clients[:min(len(s.Clients), maxItems)] {

@@ -28,7 +28,8 @@ func Unread(t *Text, s *symptom.Symptom) {
 
 // Incomplete words traffic that was not fully counted.
 func Incomplete(t *Text, s *symptom.Incomplete) {
-	over, lost := units.Duration(s.Now.Length), s.Now.Lost
+	over := units.Duration(s.Now.Length)
+	lost := s.Now.Lost
 	t.say("monitoring data is incomplete")
 	if s.Unsampled > 0 {
 		t.fact("%s of statements are counted without their text (digest unsampled), over %s", units.Percent(s.Unsampled), over)
@@ -36,6 +37,7 @@ func Incomplete(t *Text, s *symptom.Incomplete) {
 	if lost.Uncounted > 0 {
 		t.fact("statements or connections were not counted %s on this node, over %s", units.Times(lost.Uncounted), over)
 	}
+
 	if s.Unseen > 0 {
 		t.fact("the probe observed %s of connection bytes, over %s", units.Percent(1-s.Unseen), over)
 	}
@@ -59,6 +61,7 @@ func UnknownSessions(engine state.Engine, silent, unreadable int) (notes []strin
 		notes = append(notes, units.Counted(silent, "session")+
 			" without a request since monitoring started: a statement or transaction may be open")
 	}
+
 	switch wire := engine.Wire(); {
 	case wire == state.WireMongoDB:
 		notes = append(notes, "idle MongoDB transactions: only the active probe sees them, once they block an operation")
@@ -120,17 +123,20 @@ func NotMeasured(v *period.View, reader advice.Reader) []string {
 	if age := v.To.Sub(v.Steps[len(v.Steps)-1].End()); age > time.Minute {
 		add(true, fmt.Sprintf("the last %s: the agent did not see the instance in this period", units.Duration(age)))
 	}
+
 	add(!s.Statements, "statements: timing is disabled or unavailable (see "+reader.Command("status")+")")
 	add(s.Statements && !s.Waits[trend.Client].Known,
 		"digests, transactions and blocked clients: the agent's statement probe does not report them")
 	for _, gap := range symptom.Gaps(v) {
 		add(true, gap.Text+"; "+gap.Reason.Remedy(reader.Command("doctor")))
 	}
+
 	out = append(out, sessionGaps(v)...)
 	if share := s.Total.Time.Share(state.WaitUnattributed); share >= threshold.UnseenShare.Value() {
 		add(true, fmt.Sprintf("the cause of %s of statement time: it is unattributed, as for pooled threads, "+
 			"parallel workers and counters that this kernel lacks (see %s)", units.Percent(share), reader.Command("doctor")))
 	}
+
 	add(!s.Activity.HasNetwork, "the network: TCP retransmissions are not read for this instance")
 	add(!s.Limits.Known, "CPU and memory: the instance's cgroup is unreadable or shared")
 	add(!s.Waits[trend.RunQueue].Known, "CPU wait: run queue delay is not measured on this node")

@@ -38,10 +38,12 @@ func Errors(t *Text, f *symptom.Failure) {
 		t.say(", most of them %s", t.errorName(f.Top))
 		t.consequence += " with " + f.Top
 	}
+
 	t.failure(f)
 	if f.Class() == state.ErrorTimedOut || f.Class() == state.ErrorConflict {
 		t.possibleBlocker(s)
 	}
+
 	t.figure("%d errors of %d statements over %s, and %d of %d before",
 		s.Total.Errors, s.Total.Calls, units.Duration(s.Length), f.Before.Total.Errors, f.Before.Total.Calls)
 	if t.view.HasReportedErrors(s) {
@@ -66,6 +68,7 @@ func RefusedLogins(t *Text, f *symptom.Failure) {
 	if f.Top != "" {
 		t.say(" with %s", t.errorName(f.Top))
 	}
+
 	t.consequence = ", so " + t.title
 	t.fact("%d of %d logins failed within %s", a.FailedLogins, max(a.FailedLogins, a.Logins), units.Duration(f.Now.Length))
 	t.failure(f)

@@ -25,6 +25,7 @@ func Lag(t *Text, s *symptom.Lag) {
 		t.fact("%s at the last check, %s when the lag started", units.Duration(r.Delay), units.Duration(s.Steps()[0].Replication.Delay))
 		t.applier(s)
 	}
+
 	if s.Blocker != nil {
 		t.say(", because %s", holderText(s.Blocker, false))
 		t.keeper(s.Blocker)
@@ -61,6 +62,7 @@ func (t *Text) applier(s *symptom.Lag) {
 		t.say(", while the replica is busy outside statements")
 		t.tasks(s.Comparison)
 	}
+
 	if s.BackgroundLoad {
 		t.fact("work outside statements, which includes applying changes, uses %s, normally %s",
 			Cores(symptom.BackgroundCores(s.Now)), Cores(s.Norm.Of(symptom.BackgroundCores)))

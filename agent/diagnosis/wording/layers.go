@@ -24,6 +24,7 @@ func LayersText(l *agentpb.Layers) string {
 	if l == nil {
 		return ""
 	}
+
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "LAYER\tINSTANCE\tENGINE\tSTATEMENTS\tMEAN\tCONNECTED TO")
@@ -42,10 +43,12 @@ func LayersText(l *agentpb.Layers) string {
 	if len(l.GetStatements()) > 0 {
 		fmt.Fprintln(table, "\nDIGEST\tAT GATEWAYS\tMEAN\tAT DATA NODES\tMEAN\tSTATEMENT")
 	}
+
 	for _, s := range l.GetStatements() {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", s.GetDigest(), units.Rate(s.GetGatewayPerSecond()), meanText(s.GetGatewayMean()),
 			units.Rate(s.GetDataPerSecond()), meanText(s.GetDataMean()), cmp.Or(shortStatement(s.GetText()), "-"))
 	}
+
 	table.Flush()
 	fmt.Fprintf(&b, "Statement time: %s\n", LayersSummary(l))
 	for _, gap := range l.GetNotMeasured() {
@@ -119,6 +122,7 @@ func MemberGaps(name string, h *agentpb.HistoryReply, unlinked, all int) (out []
 	case state.Engine(h.GetEngine()).Gateway() && all == 0:
 		out = append(out, fmt.Sprintf("the data nodes of %s: it has no open connection to any", name))
 	}
+
 	if w.GetLength().AsDuration() == 0 {
 		out = append(out, fmt.Sprintf("the statements of %s: they were not timed", name))
 	}

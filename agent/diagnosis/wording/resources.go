@@ -81,7 +81,8 @@ func DiskWait(t *Text, s *symptom.DiskWait) {
 		if now.Count == 0 {
 			return
 		}
-		line := fmt.Sprintf("%s mean %s, p99 %s, %s", name, units.Duration(now.Mean()), units.Duration(now.P99), units.Rate(s.Now.Rate(now.Count)))
+		line := fmt.Sprintf("%s mean %s, p99 %s, %s", name, units.Duration(now.Mean()), units.Duration(now.P99),
+			units.Rate(s.Now.Rate(now.Count)))
 		if before.Count > 0 {
 			line += fmt.Sprintf(", normally %s and %s", units.Duration(before.Mean()), units.Rate(s.Before.Rate(before.Count)))
 		}
@@ -112,10 +113,13 @@ func (t *Text) pressure(s *period.Step, w trend.Wait, name string) {
 
 // Demand words a rise in the instance's own I/O.
 func Demand(t *Text, s *symptom.Demand) {
-	verb, rate := "writes", symptom.WriteRate
+	verb := "writes"
+	rate := symptom.WriteRate
 	if s.Reads {
-		verb, rate = "reads", symptom.ReadRate
+		verb = "reads"
+		rate = symptom.ReadRate
 	}
+
 	switch {
 	case s.Misses:
 		t.say("the same statements read more from disk, because their data is not in the cache")
@@ -125,6 +129,7 @@ func Demand(t *Text, s *symptom.Demand) {
 		t.say("%s of the server or another process in its container keep the disk busy", verb)
 		t.tasks(s.Comparison)
 	}
+
 	t.fact("%s: %s, normally %s", verb, byteRate(rate(s.Now)), byteRate(rate(s.Before)))
 	t.waiter(s.Comparison, state.WaitDisk)
 	t.shared = t.facts
@@ -167,11 +172,13 @@ func OOMKill(t *Text, s *symptom.Symptom) {
 func RemoteMemory(t *Text, s *symptom.Symptom) {
 	l := s.Now.Limits
 	t.say("%s of memory is on a different NUMA node than the instance's CPUs", units.Percent(1-l.LocalShare))
-	t.fact("local share %s at the end of %s, of %s in use", units.Percent(l.LocalShare), units.Duration(s.Now.Length), units.Bytes(l.MemoryInUse))
+	t.fact("local share %s at the end of %s, of %s in use", units.Percent(l.LocalShare), units.Duration(s.Now.Length),
+		units.Bytes(l.MemoryInUse))
 }
 
 // Shortage words a supply that runs out.
 func Shortage(t *Text, s *symptom.Shortage) {
-	t.title, t.facts = shortageTitle(t.view.Engine, s.Supply), shortageEvidence(s.Supply, t.view.Identify)
+	t.title = shortageTitle(t.view.Engine, s.Supply)
+	t.facts = shortageEvidence(s.Supply, t.view.Identify)
 	t.shared = t.facts
 }

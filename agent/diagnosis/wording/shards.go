@@ -83,9 +83,11 @@ func (s Shard) evidence(ofDigest string) (lines []string) {
 			waits = append(waits, class.Label()+" "+wait.times())
 		}
 	}
+
 	if waits != nil {
 		lines = append(lines, "waits per call: "+strings.Join(waits, "; "))
 	}
+
 	const maxText = 160
 	if s.Text != "" {
 		ofDigest += ": " + sqltext.Shorten(s.Text, maxText)

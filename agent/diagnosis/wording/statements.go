@@ -21,6 +21,7 @@ func Work(t *Text, w *symptom.Work) {
 			Cores(symptom.UsedCores(w.Now)), Cores(symptom.UsedCores(w.Before)), Cores(symptom.StatementCores(w.Now)))
 		return
 	}
+
 	top := w.Shifts[0]
 	switch {
 	case w.Digest == "":
@@ -44,12 +45,14 @@ func Work(t *Text, w *symptom.Work) {
 	default:
 		t.say("a heavy statement %s", occupies(w))
 	}
+
 	t.digest = w.Digest
 	t.statement(w.Now, top.ID)
 	// The server describes only the unread statements that last for a second.
 	if source, share := w.UnreadSource(); share > 0 && top.ID == state.DigestTLS && t.view.Identify {
 		t.fact("%s of the added load, including waits: %s", units.Percent(share), t.session(source))
 	}
+
 	t.fact("%s", shift(top))
 	for _, s := range w.Shifts[1:min(len(w.Shifts), maxItems)] {
 		if share := s.Added / w.Load; share >= threshold.HolderShare.Value() {
@@ -169,6 +172,7 @@ func Idle(t *Text, s *symptom.Idle) {
 		idle += ", normally " + seconds(usual)
 		conclusion = ": the application or the network is slower"
 	}
+
 	if s.Digest == "" {
 		t.say("transactions are idle between all statements for %s%s", idle, conclusion)
 	} else {

@@ -85,6 +85,7 @@ func shortageTitle(e state.Engine, s supply.Shortage) string {
 		title = fmt.Sprintf("running out of %s: %s full", supplyName(s.Kind, detail),
 			units.Percent(float64(s.Used)/float64(s.Limit)))
 	}
+
 	if s.Holder != nil && s.Holder.Of != state.HeldConnections {
 		title += "; " + holderText(s.Holder, false)
 	}
@@ -102,6 +103,7 @@ func shortageEvidence(s supply.Shortage, identify bool) (lines []string) {
 	if s.Misses > 0 {
 		lines = append(lines, fmt.Sprintf("%s of lookups miss it, normally %s", units.Percent(s.Misses), units.Percent(s.UsualMisses)))
 	}
+
 	if s.Overflows > 0 {
 		lines = append(lines, fmt.Sprintf("%d were dropped at the limit", s.Overflows))
 	}
@@ -112,7 +114,9 @@ func shortageEvidence(s supply.Shortage, identify bool) (lines []string) {
 }
 
 func supplyText(r supply.Row) string {
-	name, used, limit := supplyName(r.Kind, r.Name), supplyAmount(r.Kind, r.Used), supplyAmount(r.Kind, r.Limit)
+	name := supplyName(r.Kind, r.Name)
+	used := supplyAmount(r.Kind, r.Used)
+	limit := supplyAmount(r.Kind, r.Limit)
 	text := name + " " + used
 	switch {
 	case r.Kind == state.SupplyListenQueue:
@@ -122,6 +126,7 @@ func supplyText(r supply.Row) string {
 	case r.Limit > 0:
 		text += " of " + limit
 	}
+
 	if hourly := int64(r.Growth * time.Hour.Seconds()); hourly > 0 {
 		text += " and rising by " + supplyAmount(r.Kind, hourly) + " an hour"
 	}
@@ -145,10 +150,12 @@ func holderText(h *state.Holder, identify bool) string {
 	if h.Stalled {
 		who = holderNames[h.Kind][1]
 	}
+
 	var names []string
 	if h.Session.ID != 0 {
 		names = append(names, fmt.Sprint("ID ", h.Session.ID))
 	}
+
 	for _, name := range [][2]string{{"", h.Name}, {"user ", h.Session.User}, {"application ", h.Session.Application}} {
 		if name[1] != "" {
 			names = append(names, fmt.Sprintf("%s%q", name[0], name[1]))
@@ -157,6 +164,7 @@ func holderText(h *state.Holder, identify bool) string {
 	if identify && names != nil {
 		who += " (" + strings.Join(names, ", ") + ")"
 	}
+
 	return who + " " + map[state.Held]string{
 		state.HeldSnapshot:    "holds the oldest snapshot",
 		state.HeldReplay:      "holds back replay",
@@ -191,6 +199,7 @@ func suppliesNotMeasured(e state.Engine, r supply.Report) (lines []string) {
 	if kernel != nil {
 		lines = append(lines, strings.Join(kernel, ", ")+": not read for this instance")
 	}
+
 	if server != nil {
 		lines = append(lines, strings.Join(server, ", ")+": not reported to an active probe")
 	}

@@ -97,6 +97,7 @@ func Finding(e *ledger.Entry, texts map[*symptom.Symptom]*Text) (title string, e
 		t.fact("%s %s (%s of the samples)", cmp.Or(senderVerbs[e.SenderOf], "sent by"), t.session(e.Session),
 			units.Percent(e.SenderShare))
 	}
+
 	harmful := e.Harm.Share() >= threshold.HarmWarning.Value()
 	var consequence string
 	var effects []string
@@ -111,6 +112,7 @@ func Finding(e *ledger.Entry, texts map[*symptom.Symptom]*Text) (title string, e
 		}
 		effects = append(effects, effect.shared...)
 	}
+
 	t.title += consequence
 	if harmful && e.Chain == nil && e.Norm.Known() {
 		t.changes(e)
@@ -121,11 +123,13 @@ func Finding(e *ledger.Entry, texts map[*symptom.Symptom]*Text) (title string, e
 	if t.digest != "" {
 		t.say(": digest %s", t.digest)
 	}
+
 	if harmful {
 		t.harm(e)
 	} else {
 		t.title += excuse(e)
 	}
+
 	for _, line := range slices.Concat(t.facts, effects, t.figures) {
 		if len(evidence) < t.ChainLines || !slices.Contains(evidence, line) {
 			evidence = append(evidence, line)
@@ -177,6 +181,7 @@ func (t *Text) harm(e *ledger.Entry) {
 	if e.Charged.Seconds > 0 {
 		parts = append(parts, addedWaits(e))
 	}
+
 	if parts != nil {
 		t.fact("%s", strings.Join(parts, "; "))
 	}
@@ -186,7 +191,8 @@ func (t *Text) harm(e *ledger.Entry) {
 func addedWaits(e *ledger.Entry) string {
 	const nearlyAll = 0.995
 	text := "on average, " + amount(e.Total, "more session is", "more sessions are") + " waiting than usual"
-	own, unknown := period.Share(e.Charged.Seconds, e.Total), period.Share(e.Unexplained, e.Total)
+	own := period.Share(e.Charged.Seconds, e.Total)
+	unknown := period.Share(e.Unexplained, e.Total)
 	switch {
 	case e.Vague && own >= nearlyAll:
 		return text + ", for an unknown reason"

@@ -43,6 +43,7 @@ func Sleeping(t *Text, s *symptom.Sleeping) {
 	} else if s.Reason == symptom.ForLikelyLock && autocommit && !s.Now.Replication.Asynchronous {
 		t.say(" or for a synchronous replica")
 	}
+
 	t.standby(&s.Symptom)
 	asleep := []state.WaitClass{state.WaitAsleep, state.WaitUnattributed}
 	// A combined digest can contain the cause as well, so it says nothing next to one.
@@ -54,10 +55,12 @@ func Sleeping(t *Text, s *symptom.Sleeping) {
 	} else {
 		t.waiter(s.Comparison, asleep...)
 	}
+
 	active := activeSessions(s.Now.Load(s.Now.Total.Active()))
 	if s.Before.Length > 0 {
 		active += ", normally " + units.Digits(s.Before.Load(s.Before.Total.Active()))
 	}
+
 	t.figure("%s", active)
 	if s.Reason == symptom.ForLock {
 		t.consequence = ", so others wait for " + lockNames[s.Waits.Family]
@@ -74,6 +77,7 @@ func Sleeping(t *Text, s *symptom.Sleeping) {
 				units.Rate(s.Now.Rate(x.Calls)), seconds(period.Ratio(x.Idle.Seconds(), x.Calls)))
 		}
 	}
+
 	for _, l := range s.Waits.Events[:min(len(s.Waits.Events), maxItems)] {
 		t.figure("the server reports %s in the wait %q", sessions(s.Now.Load(l.Time)), l.Name)
 	}
@@ -111,7 +115,8 @@ func (t *Text) root(b *state.Blocking, live bool) {
 
 // Blocker words a chain of waits. It omits waiters with the same statement.
 func Blocker(t *Text, s *symptom.Blocker) {
-	b, root := s.Chain, s.Chain.Chain[0]
+	b := s.Chain
+	root := s.Chain.Chain[0]
 	t.title = units.Counted(b.Waiting, "statement") + " blocked on a lock"
 	if b.Guess {
 		t.title = units.Counted(b.Waiting, "statement") + " waiting, probably on a lock"
@@ -119,6 +124,7 @@ func Blocker(t *Text, s *symptom.Blocker) {
 	if root.State != state.SessionUnknown {
 		t.say(" held by a session that is %s", root.State)
 	}
+
 	if s.Reason != 0 {
 		t.title = reasonTitles[s.Reason]
 	} else if root.State == state.SessionRunning && root.Digest != "" {
@@ -128,6 +134,7 @@ func Blocker(t *Text, s *symptom.Blocker) {
 		}
 		t.digest = root.Digest
 	}
+
 	t.root(b, s.Live)
 	shown := map[string]bool{}
 	for _, l := range locktree.Trees(b.Chain)[0][1:] {
@@ -136,6 +143,7 @@ func Blocker(t *Text, s *symptom.Blocker) {
 			t.fact("%s waiting: %s", strings.Repeat(">", l.Depth), t.session(l.Session))
 		}
 	}
+
 	t.ChainLines = len(t.facts)
 	t.standby(&s.Symptom)
 }
@@ -162,6 +170,7 @@ func FullPool(t *Text, s *symptom.Symptom) {
 	if now.OpenTransactions > 0 {
 		t.openTransactions(now)
 	}
+
 	if int(now.PoolUnused) > now.OpenTransactions {
 		t.fact("server connections that are idle, but belong to other pools or sessions: %d", now.PoolUnused)
 	}
@@ -185,6 +194,7 @@ func (t *Text) session(s state.Session) string {
 		add(s.Application != "", "application %q", s.Application)
 		add(s.Client != "", "from %s", s.Client)
 	}
+
 	add(s == state.Session{State: state.SessionUnknown}, "%s", "no known session")
 	add(len(parts) == 0, "%s", "a session")
 	known := s.State != "" && s.State != state.SessionUnknown

@@ -32,6 +32,7 @@ func prepareConnections(r *change.LoadRule, procRoot string) error {
 	if r.NodeBytes == 0 {
 		return nil
 	}
+
 	spare, err := nodeSpare(procRoot)
 	if err != nil {
 		return err
@@ -50,7 +51,15 @@ func newConnectionLoad(r change.LoadRule) (*connectionLoad, error) {
 	if err := allowDescriptors(uint64(r.Count)); err != nil {
 		return nil, err
 	}
-	c := &connectionLoad{namespace: fileFD + 1, counter: fileFD, to: r.Address, want: int(r.Count), open: map[int]bool{}, pending: map[int]bool{}}
+
+	c := &connectionLoad{
+		namespace: fileFD + 1,
+		counter:   fileFD,
+		to:        r.Address,
+		want:      int(r.Count),
+		open:      map[int]bool{},
+		pending:   map[int]bool{},
+	}
 	var err error
 	if r.LogIn {
 		c.namespace = sessionNamespaceFD
@@ -81,24 +90,29 @@ func (c *connectionLoad) work() error {
 	if err := unix.Setns(c.namespace, unix.CLONE_NEWNET); err != nil {
 		return fmt.Errorf("enter the instance's network namespace: %w", err)
 	}
+
 	epoll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
 		return fmt.Errorf("watch connections: %w", err)
 	}
+
 	events := make([]unix.EpollEvent, 256)
 	for {
 		if err := c.logIn(); err != nil {
 			return err
 		}
+
 		for made := 0; c.needsConnection() && made < len(events); made++ {
 			if err := c.connect(epoll); err != nil {
 				return err
 			}
 		}
+
 		n, err := unix.EpollWait(epoll, events, int(pollInterval.Milliseconds()))
 		if err != nil && !errors.Is(err, unix.EINTR) {
 			return fmt.Errorf("watch connections: %w", err)
 		}
+
 		refused := false
 		for _, e := range events[:max(n, 0)] {
 			refused = c.handleEvents(epoll, int(e.Fd), e.Events) || refused
@@ -128,6 +142,7 @@ func (c *connectionLoad) logIn() error {
 		if admitted, err := c.sessions.add(); !admitted {
 			return err
 		}
+
 		c.want--
 		for fd := range c.open {
 			delete(c.open, fd)
@@ -170,9 +185,11 @@ func (c *connectionLoad) connect(epoll int) error {
 	if err := unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}); err != nil {
 		return errors.Join(fmt.Errorf("prepare a socket: %w", err), unix.Close(fd))
 	}
+
 	if err := unix.Connect(fd, address); err != nil && !errors.Is(err, unix.EINPROGRESS) {
 		return errors.Join(fmt.Errorf("connect to %v: %w", c.to, err), unix.Close(fd))
 	}
+
 	c.pending[fd] = true
 	err = unix.EpollCtl(epoll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLOUT | unix.EPOLLRDHUP, Fd: int32(fd)})
 	if err != nil {
@@ -208,6 +225,7 @@ func (h *Handler) openNetworkFiles(r change.LoadRule, loan *activeprobe.Loan) ([
 		}
 		return append(files, namespace), nil
 	}
+
 	counter, err := openCounter()
 	if err != nil {
 		return nil, errors.Join(err, namespace.Close())

@@ -30,7 +30,8 @@ func newBurner(millicores int64) *burner {
 	var waiting sync.WaitGroup
 	// The first thread regulates the CPU time of the whole process, including the Go runtime's overhead.
 	// The others regulate only their own share.
-	cpus, cpuClock := float64(millicores)/1000, int32(unix.CLOCK_PROCESS_CPUTIME_ID)
+	cpus := float64(millicores) / 1000
+	cpuClock := int32(unix.CLOCK_PROCESS_CPUTIME_ID)
 	for range threads {
 		waiting.Add(1)
 		go func(cpus float64, cpuClock int32) {
@@ -39,8 +40,10 @@ func newBurner(millicores int64) *burner {
 			<-b.gate
 			burn(cpus, cpuClock)
 		}(cpus, cpuClock)
-		cpus, cpuClock = float64(millicores)/1000/float64(threads), unix.CLOCK_THREAD_CPUTIME_ID
+		cpus = float64(millicores) / 1000 / float64(threads)
+		cpuClock = unix.CLOCK_THREAD_CPUTIME_ID
 	}
+
 	waiting.Wait()
 	debug.SetGCPercent(-1)
 	debug.FreeOSMemory()
@@ -55,11 +58,13 @@ func (b *burner) work() error {
 // burn loops forever, spinning and sleeping so that the given CPU clock advances by cpus seconds per
 // second. It compensates for scheduling delays.
 func burn(cpus float64, cpuClock int32) {
-	began, used := clock(unix.CLOCK_MONOTONIC), clock(cpuClock)
+	began := clock(unix.CLOCK_MONOTONIC)
+	used := clock(cpuClock)
 	rest := unix.NsecToTimespec(int64(pause))
 	x := uint64(88172645463325252)
 	for {
-		now, spent := clock(unix.CLOCK_MONOTONIC), clock(cpuClock)
+		now := clock(unix.CLOCK_MONOTONIC)
+		spent := clock(cpuClock)
 		owed := time.Duration(cpus*float64(now-began)) - (spent - used)
 		if late := owed - maxCPUBacklog; late > 0 {
 			began += time.Duration(float64(late) / cpus)

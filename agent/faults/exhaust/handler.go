@@ -78,6 +78,7 @@ func (h *Handler) Prepare(c *change.Change) error {
 			return err
 		}
 	}
+
 	switch r.Resource {
 	case change.Memory:
 		return prepareMemory(r, h.procRoot)
@@ -261,6 +262,7 @@ func usage(r change.LoadRule, p *process) func() (uint64, error) {
 	case change.Memory:
 		return func() (uint64, error) { return groupUsage(r.Groups[0].Path) }
 	}
+
 	return func() (uint64, error) {
 		// fileFD is the file that fills the disk, or the counter for other loads.
 		st, err := p.file(fileFD)
@@ -292,6 +294,7 @@ func (h *Handler) Revert(c change.Change) error {
 	} else if err := h.await(encodeRule(r)); err != nil {
 		return err
 	}
+
 	if r.Resource == change.Memory {
 		return removeGroup(r.Groups[0])
 	}
@@ -304,6 +307,7 @@ func (h *Handler) release(r change.LoadRule, p *runningLoad) error {
 	if r.Resource != change.Space || p.ended() {
 		return p.stop()
 	}
+
 	dir, err := h.openDataDir(r, unix.O_PATH)
 	if err != nil {
 		return p.stop() // the instance is gone, so free space cannot be checked
@@ -314,6 +318,7 @@ func (h *Handler) release(r change.LoadRule, p *runningLoad) error {
 	if err := errors.Join(herr, berr, p.stop()); err != nil {
 		return err
 	}
+
 	for deadline := time.Now().Add(effectTimeout); ; time.Sleep(time.Millisecond) {
 		now, _, err := spaceRoom(dir, 0)
 		if err != nil || now-before >= int64(holds)<<20/2 {
@@ -336,7 +341,8 @@ func (h *Handler) await(rule string) error {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("load process %d of an earlier agent has not exited: it is blocked in the kernel; see its stack in /proc", left[0])
+			return fmt.Errorf(
+				"load process %d of an earlier agent has not exited: it is blocked in the kernel; see its stack in /proc", left[0])
 		}
 	}
 }
@@ -349,6 +355,7 @@ func (h *Handler) Hits(c change.Change) (uint64, error) {
 	if p == nil {
 		return 0, nil
 	}
+
 	n, err := p.read()
 	p.used = max(p.used, n)
 	if c.Load.Resource == change.Statements && err == nil {
@@ -389,6 +396,7 @@ func (h *Handler) Remains(c change.Change) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var lines []string
 	for _, pid := range left {
 		lines = append(lines, fmt.Sprintf("process %d", pid))

@@ -52,6 +52,7 @@ func (s *idleSessions) add() (bool, error) {
 	if time.Since(s.refused) < fullPause {
 		return false, nil
 	}
+
 	session, err := s.logIn()
 	if f, ok := errors.AsType[*activeprobe.Failure](err); ok && f.Detail == serverFull {
 		s.refused = time.Now()
@@ -65,9 +66,11 @@ func (s *idleSessions) add() (bool, error) {
 			return false, err
 		}
 	}
+
 	if _, err := session.Ask("/* mooring */ SET SESSION wait_timeout=0"); err != nil {
 		return false, fmt.Errorf("prepare the session: %w", err)
 	}
+
 	s.open = append(s.open, session)
 	return true, nil
 }
@@ -89,6 +92,7 @@ func (h *Handler) prepareSessions(r change.LoadRule) error {
 	if err != nil {
 		return fmt.Errorf("connections to TiDB must log in: %w", err)
 	}
+
 	loan.Wipe()
 	// prlimit would need CAP_SYS_RESOURCE.
 	limits, err := os.ReadFile(fmt.Sprintf("%s/%d/limits", h.procRoot, r.PID))
@@ -100,6 +104,7 @@ func (h *Handler) prepareSessions(r change.LoadRule) error {
 	if err != nil {
 		return fmt.Errorf("read the server's limit on open files: %w", err)
 	}
+
 	used, err := os.ReadDir(fmt.Sprintf("%s/%d/fd", h.procRoot, r.PID))
 	if err != nil {
 		return fmt.Errorf("count the server's open files: %w", err)

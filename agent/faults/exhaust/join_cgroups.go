@@ -19,6 +19,7 @@ func (h *Handler) joinCgroups(r change.LoadRule, pid int) error {
 			return fmt.Errorf("move a load out of the agent's cgroup: %w", err)
 		}
 	}
+
 	groups := r.Groups
 	if r.Resource == change.Memory {
 		own, err := makeGroup(r.Groups[0].Path)
@@ -27,6 +28,7 @@ func (h *Handler) joinCgroups(r change.LoadRule, pid int) error {
 		}
 		groups = []change.Group{{Path: own}}
 	}
+
 	for _, g := range groups {
 		if err := write(filepath.Join(g.Path, "cgroup.procs"), strconv.Itoa(pid)); err != nil {
 			return fmt.Errorf("put a load into its cgroup: %w", err)
@@ -45,12 +47,14 @@ func restrictToAgentCPUs(pid int) error {
 	if err := unix.SchedGetaffinity(0, &own); err != nil {
 		return fmt.Errorf("read the agent's CPUs: %w", err)
 	}
+
 	// The second pass covers threads that were created with the old affinity during the first.
 	for range 2 {
 		threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
 		if err != nil {
 			return fmt.Errorf("list the threads of a load: %w", err)
 		}
+
 		for _, t := range threads {
 			tid, err := strconv.Atoi(t.Name())
 			if err != nil {

@@ -74,6 +74,7 @@ func newNode(t *testing.T, memory int64, millicores int64, dataDir string) *node
 					put(t, strings.TrimSpace(string(all)), dir, file)
 				}
 			}
+
 			if c == "memory" && dir == pod {
 				put(t, "1", pod, "memory.use_hierarchy") // as systemd and runc do; always on from Linux 5.11
 			}
@@ -82,6 +83,7 @@ func newNode(t *testing.T, memory int64, millicores int64, dataDir string) *node
 			}
 		}
 	}
+
 	if unified() {
 		put(t, fmt.Sprint(memory), cgroups, n.path, "memory.max")
 		put(t, fmt.Sprintf("%d 100000", millicores*100), n.dirs[""], "cpu.max")
@@ -89,6 +91,7 @@ func newNode(t *testing.T, memory int64, millicores int64, dataDir string) *node
 		put(t, fmt.Sprint(memory), cgroups, "memory", n.path, "memory.limit_in_bytes")
 		put(t, fmt.Sprint(millicores*100), n.dirs["cpu"], "cpu.cfs_quota_us")
 	}
+
 	n.db = run(t, "database", "", dataDir)
 	for _, dir := range n.dirs {
 		put(t, strconv.Itoa(n.db.Process.Pid), dir, "cgroup.procs")
@@ -135,7 +138,13 @@ const atLength = time.Minute
 // figure prints one figure of the accuracy table.
 func figure(t *testing.T, name string, value float64, unit, comparison string, goal float64, ok bool) {
 	t.Helper()
-	b, err := json.Marshal(map[string]any{"name": name, "value": value, "unit": unit, "goal": comparison + " " + fmt.Sprint(goal), "ok": ok})
+	b, err := json.Marshal(map[string]any{
+		"name":  name,
+		"value": value,
+		"unit":  unit,
+		"goal":  comparison + " " + fmt.Sprint(goal),
+		"ok":    ok,
+	})
 	require.NoError(t, err)
 	fmt.Println(string(b))
 	require.True(t, ok, "%s", b)
@@ -144,7 +153,8 @@ func figure(t *testing.T, name string, value float64, unit, comparison string, g
 // begin applies a rule as the agent does, and keeps it going until the test ends.
 func begin(t *testing.T, r *change.LoadRule) (*Handler, change.Change) {
 	t.Helper()
-	h, c := New("/proc"), change.Change{Class: change.Load, Load: r}
+	h := New("/proc")
+	c := change.Change{Class: change.Load, Load: r}
 	h.Logins = logins
 	require.NoError(t, h.Prepare(&c))
 	require.NoError(t, h.Apply(c))
@@ -180,10 +190,12 @@ func TestProcessorTimeIsUsedWithinTheInstancesOwnLimit(t *testing.T) {
 			// "make bench-accuracy" measures the precision, which depends on the machine.
 			hits, err := h.Hits(fault)
 			require.NoError(t, err)
-			before, begun := n.processorTime(t), time.Now()
+			before := n.processorTime(t)
+			begun := time.Now()
 			want := 4 * time.Duration(c.use) * time.Millisecond
 			require.Eventually(t, func() bool { return n.processorTime(t)-before >= want }, 45*time.Second, 20*time.Millisecond)
-			used, took := n.processorTime(t)-before, time.Since(begun)
+			used := n.processorTime(t) - before
+			took := time.Since(begun)
 			require.Less(t, 1000*used.Seconds()/took.Seconds(), 1.2*float64(c.use), "millicores")
 			var counted uint64
 			require.Eventually(t, func() bool {
@@ -206,7 +218,8 @@ func TestTheDatabaseFindsMemoryUnderALoad(t *testing.T) {
 	n := newNode(t, 300<<20, 2000, "")
 	n.grow(t, 40)
 	r := n.rule(change.Memory, 3*atLength)
-	r.PPM, r.FreeBytes = 900_000, 16<<20
+	r.PPM = 900_000
+	r.FreeBytes = 16 << 20
 	pod, err := n.group(t).Above()
 	require.NoError(t, err)
 	r.Groups = []change.Group{pod}
@@ -243,7 +256,8 @@ func TestALoadThatTheKernelHoldsUpEndsWhenTold(t *testing.T) {
 	pod, err := n.group(t).Above()
 	require.NoError(t, err)
 	r := n.rule(change.Memory, time.Minute)
-	r.PPM, r.Groups = 900_000, []change.Group{pod}
+	r.PPM = 900_000
+	r.Groups = []change.Group{pod}
 	own, err := makeGroup(pod.Path)
 	require.NoError(t, err)
 	if unified() {
@@ -252,6 +266,7 @@ func TestALoadThatTheKernelHoldsUpEndsWhenTold(t *testing.T) {
 		put(t, fmt.Sprint(3<<20), own, "memory.limit_in_bytes")
 		put(t, "1", own, "memory.oom_control")
 	}
+
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	var all, one unix.CPUSet
@@ -261,6 +276,7 @@ func TestALoadThatTheKernelHoldsUpEndsWhenTold(t *testing.T) {
 			one.Set(cpu)
 		}
 	}
+
 	require.NoError(t, unix.SchedSetaffinity(0, &one))
 	h, fault := begin(t, &r)
 	require.NoError(t, unix.SchedSetaffinity(0, &all))
@@ -275,7 +291,8 @@ func TestALoadThatTheKernelHoldsUpEndsWhenTold(t *testing.T) {
 func volume(t *testing.T) string {
 	t.Helper()
 	dir := dbserver.Dir(t) // which other users may enter
-	image, mount := filepath.Join(dir, "image"), filepath.Join(dir, "mount")
+	image := filepath.Join(dir, "image")
+	mount := filepath.Join(dir, "mount")
 	require.NoError(t, os.Mkdir(mount, 0o755))
 	require.NoError(t, os.WriteFile(image, nil, 0o600))
 	require.NoError(t, os.Truncate(image, 256<<20))
@@ -284,6 +301,7 @@ func volume(t *testing.T) string {
 		// Built into some kernels, and then there is no such module.
 		require.True(t, err == nil || args[0] == "modprobe", "%v: %v: %s", args, err, out)
 	}
+
 	t.Cleanup(func() { require.NoError(t, unix.Unmount(mount, 0)) })
 	require.NoError(t, os.Chmod(mount, 0o777))
 	return mount
@@ -312,7 +330,8 @@ func (n *node) space(t *testing.T, dir string) change.LoadRule {
 	r := n.rule(change.Space, time.Minute)
 	var st unix.Stat_t
 	require.NoError(t, unix.Stat(dir, &st))
-	r.Major, r.Minor = unix.Major(st.Dev), unix.Minor(st.Dev)
+	r.Major = unix.Major(st.Dev)
+	r.Minor = unix.Minor(st.Dev)
 	return r
 }
 
@@ -335,18 +354,21 @@ func TestADiskIsFullForTheDatabaseAndThenEmptyAgain(t *testing.T) {
 			return now == later && now <= left+4096
 		}, 45*time.Second, time.Millisecond)
 		during, root := free(t, dir)
-		figure(t, fmt.Sprintf("disk-fill: free beyond the %d MiB asked for", left>>20), float64(during-left), "bytes", "within", 4096, max(during-left, left-during) <= 4096)
+		figure(t, fmt.Sprintf("disk-fill: free beyond the %d MiB asked for", left>>20), float64(during-left), "bytes", "within", 4096,
+			max(during-left, left-during) <= 4096)
 		require.GreaterOrEqual(t, root, all-before-4096, "what is reserved for root is left")
 		if left == 0 {
 			require.ErrorContains(t, asUser(dir), "No space left on device")
 		} else {
 			require.NoError(t, asUser(dir))
 		}
+
 		entries, err := os.ReadDir(dir)
 		require.NoError(t, err)
 		for _, e := range entries {
 			require.Contains(t, []string{"lost+found", "wal"}, e.Name(), "nothing of the load can be seen")
 		}
+
 		hits, err := h.Hits(fault)
 		require.NoError(t, err)
 		require.InDelta(t, (before-during)>>20, hits, 1)
@@ -367,13 +389,16 @@ func TestADiskThatIsEmptiedAtTheDeadline(t *testing.T) {
 	for i := 0; i < 12; i++ {
 		r := n.space(t, dir)
 		r.Deadline = bootTime() + lasts
-		h, fault := New("/proc"), change.Change{Class: change.Load, Load: &r}
+		h := New("/proc")
+		fault := change.Change{Class: change.Load, Load: &r}
 		require.NoError(t, h.Prepare(&fault))
 		if err := h.Apply(fault); err != nil {
 			// A slow machine may reach the deadline before the load has started.
 			require.True(t, bootTime() >= r.Deadline && lasts < time.Minute, "%v", err)
-			lasts, i = 2*lasts, i-1
+			lasts = 2 * lasts
+			i = i - 1
 		}
+
 		time.Sleep(r.Deadline - bootTime() + time.Duration(i)*250*time.Microsecond)
 		require.NoError(t, h.Revert(fault))
 		after, _ := free(t, dir)
@@ -385,28 +410,34 @@ func TestADiskThatIsEmptiedAtTheDeadline(t *testing.T) {
 func TestAKilledAgentLeavesNothing(t *testing.T) {
 	dir := volume(t)
 	n := newNode(t, 200<<20, 1000, dir)
-	burn, memory, disk := n.rule(change.Processor, time.Minute), n.rule(change.Memory, time.Minute), n.space(t, dir)
+	burn := n.rule(change.Processor, time.Minute)
+	memory := n.rule(change.Memory, time.Minute)
+	disk := n.space(t, dir)
 	var err error
 	burn.Millicores = 1000
 	burn.Groups, err = n.group(t).Processor()
 	require.NoError(t, err)
 	pod, err := n.group(t).Above()
 	require.NoError(t, err)
-	memory.PPM, memory.Groups = 900_000, []change.Group{pod}
+	memory.PPM = 900_000
+	memory.Groups = []change.Group{pod}
 	before, _ := free(t, dir)
 	for _, r := range []change.LoadRule{burn, memory, disk} {
 		t.Run(string(r.Resource), func(t *testing.T) {
 			a := run(t, "agent", encode(t, r), "")
 			time.Sleep(500 * time.Millisecond)
 			if r.Resource == change.Space {
-				require.Eventually(t, func() bool { during, _ := free(t, dir); return during < before/10 }, 45*time.Second, 10*time.Millisecond)
+				require.Eventually(t, func() bool { during, _ := free(t, dir); return during < before/10 }, 45*time.Second,
+					10*time.Millisecond)
 			}
+
 			a.kill()
 			requireGone(t, r, time.Second)
 			// The kernel gives the space back as it closes the file of a process that is gone.
 			filled := func() bool { after, _ := free(t, dir); return after != before }
 			require.LessOrEqual(t, kerneltest.Overrun(time.Now(), filled), time.Second)
-			next, c := New("/proc"), change.Change{Class: change.Load, Load: &r}
+			next := New("/proc")
+			c := change.Change{Class: change.Load, Load: &r}
 			require.NoError(t, next.Revert(c))
 			left, err := next.Remains(c)
 			require.NoError(t, err)

@@ -26,9 +26,12 @@ import (
 
 func TestAVolumeThatDoesNotAnswerIsNotWaitedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, r, back := New("/proc"), change.LoadRule{Resource: change.Reads, PID: os.Getpid()}, make(chan struct{})
+		h := New("/proc")
+		r := change.LoadRule{Resource: change.Reads, PID: os.Getpid()}
+		back := make(chan struct{})
 		go func() {
-			_, _ = safefile.Await(&h.files, time.Hour, "open data directory "+h.dataDir(r), func() (*os.File, error) { <-back; return nil, nil })
+			_, _ = safefile.Await(&h.files, time.Hour, "open data directory "+h.dataDir(r),
+				func() (*os.File, error) { <-back; return nil, nil })
 		}()
 		synctest.Wait()
 		require.ErrorContains(t, h.Prepare(&change.Change{Class: change.Load, Load: &r}), "no response within 2s")
@@ -68,7 +71,9 @@ func agent(rule string) {
 	if err := json.Unmarshal([]byte(rule), &r); err != nil {
 		panic(err)
 	}
-	h, c := New("/proc"), change.Change{Class: change.Load, Load: &r}
+
+	h := New("/proc")
+	c := change.Change{Class: change.Load, Load: &r}
 	h.Logins = logins
 	if root := os.Getenv(leaves); root != "" {
 		h.Leave = func(pid int) error { return keeper.Leave(root, pid) }
@@ -76,9 +81,11 @@ func agent(rule string) {
 	if err := h.Prepare(&c); err != nil {
 		panic(err)
 	}
+
 	if err := h.Apply(c); err != nil {
 		panic(err)
 	}
+
 	silent := make(chan struct{})
 	go func() {
 		_, _ = os.Stdin.Read(make([]byte, 1)) // its end counts as well
@@ -133,7 +140,9 @@ func run(t *testing.T, role, argument, dir string) *child {
 	r, w, err := os.Pipe()
 	require.NoError(t, err)
 	c := &child{Cmd: exec.Command("/proc/self/exe", role, argument), in: w}
-	c.Stdin, c.Stderr, c.Dir = r, os.Stderr, dir
+	c.Stdin = r
+	c.Stderr = os.Stderr
+	c.Dir = dir
 	out, err := c.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, c.Start())
@@ -185,7 +194,8 @@ func requireGone(t *testing.T, r change.LoadRule, within time.Duration) {
 }
 
 func TestALoadUsesWhatItIsToldAndEndsWhenTold(t *testing.T) {
-	h, c := New("/proc"), change.Change{Class: change.Load}
+	h := New("/proc")
+	c := change.Change{Class: change.Load}
 	r := busy(os.Getpid(), time.Minute)
 	c.Load = &r
 	require.NoError(t, h.Prepare(&c))
@@ -214,7 +224,8 @@ func TestALoadUsesWhatItIsToldAndEndsWhenTold(t *testing.T) {
 
 func TestALoadEndsByItself(t *testing.T) {
 	apply := func(t *testing.T, r change.LoadRule) (*Handler, change.Change) {
-		h, c := New("/proc"), change.Change{Class: change.Load, Load: &r}
+		h := New("/proc")
+		c := change.Change{Class: change.Load, Load: &r}
 		require.NoError(t, h.Apply(c))
 		t.Cleanup(func() { require.NoError(t, h.Close()) })
 		return h, c
@@ -284,7 +295,8 @@ func TestALoadThatCannotBeginIsTold(t *testing.T) {
 }
 
 func TestALoadBeginsOnlyOnceItHasLeftTheAgentsCgroups(t *testing.T) {
-	h, r := New("/proc"), busy(os.Getpid(), time.Minute)
+	h := New("/proc")
+	r := busy(os.Getpid(), time.Minute)
 	c := change.Change{Class: change.Load, Load: &r}
 	left := 0
 	h.Leave = func(pid int) error {
@@ -304,6 +316,7 @@ func TestLoadUsesTheAgentsCPUs(t *testing.T) {
 			one.Set(cpu)
 		}
 	}
+
 	child := run(t, "database", "", "")
 	require.NoError(t, unix.SchedSetaffinity(child.Process.Pid, &one)) // as its new cgroup has it
 	require.NoError(t, restrictToAgentCPUs(child.Process.Pid))
@@ -394,17 +407,36 @@ func TestAMemoryLoadFollowsTheDatabase(t *testing.T) {
 }
 
 func TestAPodThatWouldSufferIsRefused(t *testing.T) {
-	const limit, stat = "209715200", "anon 104857600\nfile 0"
+	const (
+		limit = "209715200"
+		stat  = "anon 104857600\nfile 0"
+	)
 	for name, c := range map[string]struct {
 		files map[string]string
 		says  string
 	}{
-		"fit":                          {map[string]string{"memory.max": limit, "memory.stat": stat, "memory.oom.group": "0"}, ""},
-		"fit on version 1":             {map[string]string{"memory.limit_in_bytes": limit, "memory.stat": "total_rss 104857600", "memory.oom_control": "oom_kill_disable 0\nunder_oom 0"}, ""},
-		"killed as a whole":            {map[string]string{"memory.max": limit, "memory.stat": stat, "memory.oom.group": "1"}, "memory.oom.group"},
-		"nobody is killed":             {map[string]string{"memory.limit_in_bytes": limit, "memory.stat": "total_rss 0", "memory.oom_control": "oom_kill_disable 1\nunder_oom 0"}, "OOM killer is disabled"},
-		"no limit":                     {map[string]string{"memory.max": "max", "memory.stat": stat}, "no memory limit"},
-		"full already":                 {map[string]string{"memory.max": limit, "memory.stat": "anon 199999999"}, "the load would allocate nothing"},
+		"fit": {map[string]string{"memory.max": limit, "memory.stat": stat, "memory.oom.group": "0"}, ""},
+		"fit on version 1": {
+			map[string]string{
+				"memory.limit_in_bytes": limit,
+				"memory.stat":           "total_rss 104857600",
+				"memory.oom_control":    "oom_kill_disable 0\nunder_oom 0",
+			}, "",
+		},
+		"killed as a whole": {
+			map[string]string{"memory.max": limit, "memory.stat": stat, "memory.oom.group": "1"}, "memory.oom.group",
+		},
+		"nobody is killed": {
+			map[string]string{
+				"memory.limit_in_bytes": limit,
+				"memory.stat":           "total_rss 0",
+				"memory.oom_control":    "oom_kill_disable 1\nunder_oom 0",
+			}, "OOM killer is disabled",
+		},
+		"no limit": {map[string]string{"memory.max": "max", "memory.stat": stat}, "no memory limit"},
+		"full already": {
+			map[string]string{"memory.max": limit, "memory.stat": "anon 199999999"}, "the load would allocate nothing",
+		},
 		"more than the node can spare": {map[string]string{"memory.max": "1125899906842624", "memory.stat": stat}, "can spare only"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -418,6 +450,7 @@ func TestAPodThatWouldSufferIsRefused(t *testing.T) {
 			require.EqualValues(t, 100<<20, r.Before)
 		})
 	}
+
 	r := pod(t, nil)
 	r.Groups[0].ID++
 	require.ErrorContains(t, New("/proc").Prepare(&change.Change{Class: change.Load, Load: &r}), "was recreated")
@@ -441,7 +474,8 @@ func TestOnlyFileSystemsThatGiveAllBackAreFilled(t *testing.T) {
 	require.ErrorContains(t, h.Prepare(&change.Change{Class: change.Load, Load: &r}), "has moved to device")
 	var st unix.Stat_t
 	require.NoError(t, unix.Stat("/dev/shm", &st))
-	r.Major, r.Minor = unix.Major(st.Dev), unix.Minor(st.Dev)
+	r.Major = unix.Major(st.Dev)
+	r.Minor = unix.Minor(st.Dev)
 	require.ErrorContains(t, h.Prepare(&change.Change{Class: change.Load, Load: &r}), "only ext4 and XFS")
 	db.kill()
 	require.ErrorContains(t, h.Prepare(&change.Change{Class: change.Load, Load: &r}), "open data directory")
@@ -451,7 +485,13 @@ func TestADataDirectoryMayBeAnotherThanTheWorkingOne(t *testing.T) {
 	h := New("/proc")
 	var st unix.Stat_t
 	require.NoError(t, unix.Stat("/dev/shm", &st))
-	r := change.LoadRule{Resource: change.Space, PID: os.Getpid(), Major: unix.Major(st.Dev), Minor: unix.Minor(st.Dev), Directory: "/dev/shm"}
+	r := change.LoadRule{
+		Resource:  change.Space,
+		PID:       os.Getpid(),
+		Major:     unix.Major(st.Dev),
+		Minor:     unix.Minor(st.Dev),
+		Directory: "/dev/shm",
+	}
 	_, err := h.openSpace(&r)
 	require.ErrorContains(t, err, "only ext4 and XFS", "which is said of the right device alone")
 	volume, err := h.findVolume(r)

@@ -57,45 +57,59 @@ func lockingOf(e state.Engine, r change.LoadRule) locking {
 		return rowLocking(quoted("`"), r)
 	}
 	if e.Wire() == state.WireMySQL {
-		table, mode := quoted("`"), "READ"
+		table := quoted("`")
+		mode := "READ"
 		obstacles := []obstacle{{
-			statement{"/* mooring */ SELECT TABLE_TYPE FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? AND TABLE_TYPE LIKE '%VIEW'", r.Schema, r.Table},
+			statement{
+				"/* mooring */ SELECT TABLE_TYPE FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? AND TABLE_TYPE LIKE '%VIEW'", r.Schema, r.Table,
+			},
 			"a view, and all of its base tables would be locked: specify a table",
 		}}
 		if r.Exclusive {
 			mode = "WRITE"
 			obstacles = append(obstacles, triggers(r)...)
 		}
+
 		return locking{
 			obstacles: obstacles,
 			// A server thread that waits for a lock does not notice a client disconnect.
-			before:  []statement{{"SET NAMES utf8mb4"}, {fmt.Sprintf("SET SESSION lock_wait_timeout=1, wait_timeout=%d", int(idleTimeout.Seconds()))}},
+			before: []statement{
+				{"SET NAMES utf8mb4"}, {fmt.Sprintf("SET SESSION lock_wait_timeout=1, wait_timeout=%d", int(idleTimeout.Seconds()))},
+			},
 			lock:    []statement{{"/* mooring */ LOCK TABLES " + table + " " + mode}},
 			held:    statement{"SHOW /* mooring */ OPEN TABLES WHERE `Database` = ? AND `Table` = ? AND In_use > 0", r.Schema, r.Table},
 			waiting: statement{"/* mooring */ SELECT ID FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for table %lock'"},
 		}
 	}
-	table, mode, shown := quoted(`"`), "EXCLUSIVE", "ExclusiveLock"
+
+	table := quoted(`"`)
+	mode := "EXCLUSIVE"
+	shown := "ExclusiveLock"
 	l := locking{
 		// Locking a view also locks its base tables, with the permissions of the view's owner
 		// (LockViewRecurse in src/backend/commands/lockcmds.c). System tables have OIDs below 16384
 		// (FirstNormalObjectId in src/include/access/transam.h).
 		obstacles: []obstacle{{
-			statement{"/* mooring */ SELECT relkind FROM pg_class WHERE oid = $1::regclass AND (relkind NOT IN ('r', 'p') OR oid < 16384)", table},
+			statement{
+				"/* mooring */ SELECT relkind FROM pg_class WHERE oid = $1::regclass AND (relkind NOT IN ('r', 'p') OR oid < 16384)", table,
+			},
 			"not an application table, and locking it could block the server itself: specify an application table",
 		}},
-		before: []statement{{"SET client_encoding = 'UTF8'"}, {`/* mooring */ SELECT set_config(name, CASE name WHEN 'transaction_timeout' THEN '0' ELSE $1 END, false)
+		before: []statement{{"SET client_encoding = 'UTF8'"},
+			{`/* mooring */ SELECT set_config(name, CASE name WHEN 'transaction_timeout' THEN '0' ELSE $1 END, false)
 FROM pg_settings WHERE name IN ('idle_in_transaction_session_timeout', 'transaction_timeout')`, fmt.Sprint(idleTimeout.Milliseconds())}},
 	}
 	if r.Exclusive {
 		// Only this lock mode is replicated through the WAL (LockAcquireExtended in
 		// src/backend/storage/lmgr/lock.c).
-		mode, shown = "ACCESS EXCLUSIVE", "AccessExclusiveLock"
+		mode = "ACCESS EXCLUSIVE"
+		shown = "AccessExclusiveLock"
 		// Avoid pg_stat_replication, which is cached for the whole transaction. Include slots, because a
 		// disconnected replica takes the lock when it reconnects.
 		l.replicas = statement{"/* mooring */ SELECT 'one is connected' FROM pg_stat_get_wal_senders() " +
 			"UNION SELECT 'slot ' || slot_name FROM pg_replication_slots WHERE slot_type = 'physical' ORDER BY 1"}
 	}
+
 	const locks = "/* mooring */ SELECT pid FROM pg_locks WHERE locktype = 'relation' AND relation = $1::regclass " +
 		"AND database IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())) AND "
 	l.lock = []statement{{"BEGIN"}, {"/* mooring */ LOCK TABLE " + table + " IN " + mode + " MODE"}}
@@ -111,10 +125,14 @@ func triggers(r change.LoadRule) []obstacle {
 	return []obstacle{{
 		statement{"/* mooring */ SELECT 1 FROM DUAL WHERE NOT EXISTS (SELECT 1 FROM information_schema.USER_PRIVILEGES WHERE " + mine +
 			") AND NOT EXISTS (SELECT 1 FROM information_schema.SCHEMA_PRIVILEGES WHERE " + mine + " AND ? LIKE TABLE_SCHEMA" +
-			") AND NOT EXISTS (SELECT 1 FROM information_schema.TABLE_PRIVILEGES WHERE " + mine + " AND TABLE_SCHEMA = ? AND TABLE_NAME = ?)", r.Schema, r.Schema, r.Table},
+			") AND NOT EXISTS (SELECT 1 FROM information_schema.TABLE_PRIVILEGES WHERE " + mine +
+			" AND TABLE_SCHEMA = ? AND TABLE_NAME = ?)", r.Schema, r.Schema, r.Table},
 		"a table whose triggers the probe's account cannot see, and the tables they use would also be locked: grant TRIGGER on it, or block only writes",
 	}, {
-		statement{"/* mooring */ SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = ? AND EVENT_OBJECT_TABLE = ?", r.Schema, r.Table},
+		statement{
+			"/* mooring */ SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = ? AND EVENT_OBJECT_TABLE = ?",
+			r.Schema, r.Table,
+		},
 		"a table with triggers, and the tables they use would also be locked: block only writes, or specify another table",
 	}}
 }
@@ -154,6 +172,7 @@ func (l *locker) lock(s reply.Querier, with locking) error {
 			return fmt.Errorf("prepare the session: %w", err)
 		}
 	}
+
 	for _, o := range with.obstacles {
 		rows, err := s.Ask(o.query...)
 		if err != nil {
@@ -163,20 +182,24 @@ func (l *locker) lock(s reply.Querier, with locking) error {
 			return fmt.Errorf("%q.%q is %s", l.rule.Schema, l.rule.Table, o.message)
 		}
 	}
+
 	if err := checkNoReplicas(s, with); err != nil {
 		return err
 	}
+
 	for _, stmt := range with.lock {
 		if _, err := s.Ask(stmt...); err != nil {
 			return l.denied(err)
 		}
 	}
+
 	held, err := s.Ask(with.held...)
 	if err != nil {
 		return fmt.Errorf("look at the lock: %w", err)
 	}
 	if held.Len() != 1 {
-		return fmt.Errorf("the server accepted the statement but holds no lock on %q.%q: specify a table, not a view", l.rule.Schema, l.rule.Table)
+		return fmt.Errorf("the server accepted the statement but holds no lock on %q.%q: specify a table, not a view", l.rule.Schema,
+			l.rule.Table)
 	}
 	return nil
 }
@@ -186,6 +209,7 @@ func checkNoReplicas(s reply.Querier, with locking) error {
 	if with.replicas == nil {
 		return nil
 	}
+
 	names, err := reply.Query[string](s, with.replicas...)
 	if err != nil {
 		return fmt.Errorf("look for replicas: %w", err)
@@ -193,7 +217,9 @@ func checkNoReplicas(s reply.Querier, with locking) error {
 	if len(names) == 0 {
 		return nil
 	}
-	return fmt.Errorf("the replicas of this server (%s) would also lock the table: block only writes, or choose a server without replicas", strings.Join(names, ", "))
+
+	return fmt.Errorf("the replicas of this server (%s) would also lock the table: block only writes, or choose a server without replicas",
+		strings.Join(names, ", "))
 }
 
 // denied adds advice to the error from a failed lock attempt.
@@ -203,14 +229,17 @@ func (l *locker) denied(err error) error {
 	if !errors.As(err, &f) {
 		return fmt.Errorf("lock %s: %w", table, err)
 	}
+
 	switch f.Reason {
 	case activeprobe.ReasonDenied:
 		if l.rule.Rows {
 			return fmt.Errorf("the probe's account may not lock %s (%w): grant PROCESS, SELECT and LOCK TABLES", table, err)
 		}
-		return fmt.Errorf("the probe's account may not lock %s (%w): grant UPDATE on it, or SELECT and LOCK TABLES in MySQL and MariaDB", table, err)
+		return fmt.Errorf("the probe's account may not lock %s (%w): grant UPDATE on it, or SELECT and LOCK TABLES in MySQL and MariaDB",
+			table, err)
 	case activeprobe.ReasonSchema:
-		return fmt.Errorf("table %s does not exist in the probe's database (%w): for PostgreSQL, specify its database in spec.probe", table, err)
+		return fmt.Errorf("table %s does not exist in the probe's database (%w): for PostgreSQL, specify its database in spec.probe",
+			table, err)
 	case activeprobe.ReasonTimeout:
 		return fmt.Errorf("other sessions used %s for more than a second (%w): retry when no long transaction uses it", table, err)
 	case activeprobe.ReasonReadOnly:
@@ -230,6 +259,7 @@ func (l *locker) watch(s reply.Querier, with locking) error {
 		if err := checkNoReplicas(s, with); err != nil {
 			return err
 		}
+
 		// A session that is blocked in consecutive polls counts as one statement.
 		before := waiting
 		waiting = map[string]bool{}
@@ -239,6 +269,7 @@ func (l *locker) watch(s reply.Querier, with locking) error {
 				n++
 			}
 		}
+
 		if err := l.count(n); err != nil {
 			return err
 		}

@@ -60,16 +60,19 @@ func runLoad(text string, report *os.File) (why string, err error) {
 	if err := os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0); err != nil {
 		return "", fmt.Errorf("raise the OOM score: %w", err)
 	}
+
 	// Use one thread for the work and one for the exit checks, even with a single CPU.
 	runtime.GOMAXPROCS(2)
 	work, err := worker(r)
 	if err != nil {
 		return "", err
 	}
+
 	g := &guard{deadline: r.Deadline, lease: bootTime() + readyTimeout}
 	if _, err := report.WriteString(ready); err != nil {
 		return "", fmt.Errorf("report readiness: %w", err)
 	}
+
 	// The work can block in the kernel on memory or disk I/O, which must not delay the exit.
 	failed := make(chan error, 1)
 	for working := false; ; {
@@ -80,6 +83,7 @@ func runLoad(text string, report *os.File) (why string, err error) {
 			working = true
 			go func() { failed <- work() }()
 		}
+
 		select {
 		case err := <-failed:
 			return "", err
@@ -148,10 +152,12 @@ func (g *guard) exitReason() (string, error) {
 	if !proc.PidfdPollable(lifeFD) {
 		fds = fds[:1]
 	}
+
 	wait := max(0, min(pollInterval, g.deadline-bootTime()+time.Millisecond))
 	if _, err := unix.Poll(fds, int(wait.Milliseconds())); err != nil && !errors.Is(err, unix.EINTR) {
 		return "", fmt.Errorf("wait for the agent: %w", err)
 	}
+
 	switch exited, err := proc.PidfdExited(lifeFD); {
 	case err != nil:
 		return "", fmt.Errorf("check the target process: %w", err)
@@ -162,8 +168,10 @@ func (g *guard) exitReason() (string, error) {
 		if n, _ := unix.Read(controlFD, g.buf[:]); n <= 0 {
 			return "stopped on request", nil
 		}
-		g.begun, g.lease = true, bootTime()+Lease
+		g.begun = true
+		g.lease = bootTime() + Lease
 	}
+
 	switch now := bootTime(); {
 	case now >= g.deadline:
 		return "deadline", nil

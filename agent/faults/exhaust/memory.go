@@ -127,16 +127,19 @@ func (b *ballast) allocate(n int64) error {
 		// A reclaimed page reads as zero.
 		for i := int64(0); i < cushionChunk && n > 0; i += page {
 			if part[i] == 0 {
-				part[i], missing = 1, true
+				part[i] = 1
+				missing = true
 				n -= page
 			}
 		}
+
 		if missing {
 			if err := unix.Madvise(part, unix.MADV_FREE); err != nil {
 				return fmt.Errorf("release memory: %w", err)
 			}
 		}
 	}
+
 	for last := min(b.end+max(0, n), int64(len(b.area))); b.end < last; b.end += page {
 		b.area[b.end] = 1
 	}
@@ -146,7 +149,8 @@ func (b *ballast) allocate(n int64) error {
 // release releases n bytes, taking them from the MADV_FREE part last.
 func (b *ballast) release(n int64) error {
 	page := int64(os.Getpagesize())
-	from, to := max(b.cushion, b.end-n)/page*page, min(b.end, int64(len(b.area)))
+	from := max(b.cushion, b.end-n) / page * page
+	to := min(b.end, int64(len(b.area)))
 	n -= to - from
 	b.end = from
 	for ; n > 0 && from > 0; from -= page {
@@ -154,6 +158,7 @@ func (b *ballast) release(n int64) error {
 			n -= page
 		}
 	}
+
 	if from == to {
 		return nil
 	}
@@ -172,6 +177,7 @@ func nodeSpare(procRoot string) (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the node's memory: %w", err)
 	}
+
 	const evicts = 100 << 20
 	meminfo := map[string]int64{}
 	for line := range strings.Lines(string(text)) {
@@ -185,6 +191,7 @@ func nodeSpare(procRoot string) (int64, error) {
 		}
 		meminfo[name] = kib << 10
 	}
+
 	if len(meminfo) != 3 {
 		return 0, errors.New("the node does not report its free memory")
 	}

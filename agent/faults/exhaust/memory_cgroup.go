@@ -25,6 +25,7 @@ func prepareMemory(r *change.LoadRule, procRoot string) error {
 	if together == "1" {
 		return errors.New("the pod has memory.oom.group set, so an OOM kill would end the whole pod instead of only the load")
 	}
+
 	control, err := readControl(pod, "memory.oom_control")
 	if err != nil {
 		return err
@@ -32,6 +33,7 @@ func prepareMemory(r *change.LoadRule, procRoot string) error {
 	if strings.Contains(control, "oom_kill_disable 1") {
 		return errors.New("the pod's OOM killer is disabled, so the database would hang when memory runs out")
 	}
+
 	hierarchical, err := readControl(pod, "memory.use_hierarchy")
 	if err != nil {
 		return err
@@ -40,14 +42,17 @@ func prepareMemory(r *change.LoadRule, procRoot string) error {
 		return errors.New("the pod's cgroup has memory.use_hierarchy=0, so the load would not count toward its limit: " +
 			"set it to 1 in the node's root memory cgroup at boot")
 	}
+
 	room, free, limit, err := memoryRoom(*r)
 	if err != nil {
 		return err
 	}
+
 	r.Before = max(0, free)
 	if room < minAdjustment {
 		return fmt.Errorf("the pod has only %dMi of its %dMi free, so the load would allocate nothing: choose a higher percent or a lower free", r.Before>>20, limit>>20)
 	}
+
 	spare, err := nodeSpare(procRoot)
 	if err != nil {
 		return err
@@ -104,6 +109,7 @@ func removeGroup(pod change.Group) error {
 	if checkCgroupID(pod) != nil {
 		return nil // the pod's cgroup was removed with its children
 	}
+
 	for deadline := time.Now().Add(effectTimeout); ; time.Sleep(time.Millisecond) {
 		err := syscall.Rmdir(filepath.Join(pod.Path, groupName))
 		if err == nil || errors.Is(err, fs.ErrNotExist) {

@@ -17,8 +17,11 @@ import (
 )
 
 func TestOpensOfTheInstanceAreDenied(t *testing.T) {
-	dir, second := volume(t), t.TempDir()
-	table, log, sibling := filepath.Join(dir, "base/5/table"), filepath.Join(dir, "log"), filepath.Join(dir, "base2")
+	dir := volume(t)
+	second := t.TempDir()
+	table := filepath.Join(dir, "base/5/table")
+	log := filepath.Join(dir, "log")
+	sibling := filepath.Join(dir, "base2")
 	require.NoError(t, os.MkdirAll(filepath.Dir(table), 0o755))
 	for _, file := range []string{table, log, sibling} {
 		require.NoError(t, os.WriteFile(file, []byte("rows"), 0o644))
@@ -36,7 +39,8 @@ func TestOpensOfTheInstanceAreDenied(t *testing.T) {
 	const read = `: <"$0"`
 	rule := func(path string) *change.LoadRule {
 		r := n.space(t, dir)
-		r.Resource, r.Path = change.Opens, path
+		r.Resource = change.Opens
+		r.Path = path
 		return &r
 	}
 	for path, want := range map[string][]bool{

@@ -66,7 +66,9 @@ func (h *Handler) checkDenied(r change.LoadRule, root, target *os.File) error {
 	if err := errors.Join(unix.Fstat(int(target.Fd()), &st), unix.Fstat(int(root.Fd()), &top)); err != nil {
 		return fmt.Errorf("inspect %q: %w", target.Name(), err)
 	}
-	onData, kind := st.Dev == unix.Mkdev(r.Major, r.Minor), st.Mode&unix.S_IFMT
+
+	onData := st.Dev == unix.Mkdev(r.Major, r.Minor)
+	kind := st.Mode & unix.S_IFMT
 	switch {
 	case !onData && !r.Elsewhere:
 		return fmt.Errorf("%q is on device %d:%d, but the data directory is on %d:%d: specify a path on the data volume",
@@ -104,16 +106,19 @@ func (h *Handler) appendMounts(files []*os.File, r change.LoadRule, root *os.Fil
 	if err := errors.Join(err1, err2, err3, unix.Fstat(int(files[0].Fd()), &st)); err != nil {
 		return files, fmt.Errorf("list the instance's mounts: %w", err)
 	}
+
 	device := fmt.Sprintf("%d:%d", unix.Major(st.Dev), unix.Minor(st.Dev))
 	for line := range strings.Lines(string(table)) {
 		f := strings.Fields(line) // ID, parent, device, root, mount point
 		if len(f) < 5 || f[0] == first || f[2] != device {
 			continue
 		}
+
 		at := mountEscapes.Replace(f[4])
 		if r.Path != "" && !strings.HasPrefix(at, dir+"/") {
 			continue
 		}
+
 		mount, err := openInRoot(root, at)
 		if errors.Is(err, unix.ENOENT) {
 			continue // another mount hides it

@@ -32,18 +32,21 @@ func (o *portLoad) work() error {
 	if err := unix.Setns(o.namespace, unix.CLONE_NEWNET); err != nil {
 		return fmt.Errorf("enter the instance's network namespace: %w", err)
 	}
+
 	// Bind the server's address family first. The other family may be free while the server runs, and
 	// clients rely on connections to it being refused.
 	missing := []unix.Sockaddr{&unix.SockaddrInet4{Port: o.port}, &unix.SockaddrInet6{Port: o.port}}
 	if o.ipv6 {
 		slices.Reverse(missing)
 	}
+
 	for {
 		for len(missing) > 0 {
 			fd, err := listen(missing[0])
 			if errors.Is(err, unix.EADDRINUSE) {
 				break
 			}
+
 			off := len(o.held) > 0 && (errors.Is(err, unix.EAFNOSUPPORT) || errors.Is(err, unix.EADDRNOTAVAIL))
 			if err != nil && !off {
 				return fmt.Errorf("listen on port %d: %w", o.port, err)
@@ -53,9 +56,11 @@ func (o *portLoad) work() error {
 			}
 			missing = missing[1:]
 		}
+
 		if err := unix.Ftruncate(o.counter, int64(len(o.held))); err != nil {
 			return fmt.Errorf("count what is held: %w", err)
 		}
+
 		o.resetPending()
 		time.Sleep(bindInterval)
 	}
@@ -68,10 +73,12 @@ func listen(address unix.Sockaddr) (int, error) {
 	if _, six := address.(*unix.SockaddrInet6); six {
 		family = unix.AF_INET6
 	}
+
 	fd, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return -1, err
 	}
+
 	err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
 	if err == nil && family == unix.AF_INET6 {
 		err = unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, 1)
@@ -82,6 +89,7 @@ func listen(address unix.Sockaddr) (int, error) {
 	if err == nil {
 		err = unix.Listen(fd, 16)
 	}
+
 	if err != nil {
 		_ = unix.Close(fd) // report the first error
 		return -1, err

@@ -22,9 +22,11 @@ func ProbeReads() (detail string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	if err := unix.FanotifyMark(int(group.Fd()), unix.FAN_MARK_ADD, unix.FAN_ACCESS_PERM, int(file.Fd()), ""); err != nil {
 		return "", errors.Join(fmt.Errorf("block reads (requires CONFIG_FANOTIFY_ACCESS_PERMISSIONS): %w", err), group.Close())
 	}
+
 	done := make(chan struct{})
 	begun := time.Now()
 	go func() {
@@ -36,6 +38,7 @@ func ProbeReads() (detail string, err error) {
 		return "", errors.Join(errors.New("a test read was not blocked"), group.Close())
 	case <-time.After(probedWait):
 	}
+
 	err = group.Close()
 	<-done
 	return fmt.Sprintf("a test read was blocked for %v until it was released", time.Since(begun).Round(time.Millisecond)), err
@@ -54,10 +57,12 @@ func (h *Handler) Probe() (detail string, err error) {
 		_ = h.Revert(c) // report the first error
 		return "", err
 	}
+
 	took := time.Since(begun)
 	if err := h.Revert(c); err != nil {
 		return "", err
 	}
+
 	left, err := h.Remains(c)
 	if err != nil {
 		return "", err

@@ -49,6 +49,7 @@ func start(rule string, life int, more ...*os.File) (*process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("watch process %d of the instance: %w", life, err)
 	}
+
 	companion := os.NewFile(uintptr(alive), "pidfd")
 	defer companion.Close()
 	theirs, control, err := os.Pipe()
@@ -73,6 +74,7 @@ func start(rule string, life int, more ...*os.File) (*process, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start a load: %w", err), control.Close(), report.Close())
 	}
+
 	p := &process{os: child, control: control, done: make(chan struct{})}
 	// Close the parent's write end now, or the reader would never see EOF.
 	_ = out.Close()
@@ -102,16 +104,19 @@ func (p *process) follow(report *os.File, begun chan<- struct{}) {
 		close(begun)
 		line = ""
 	}
+
 	var rest []byte
 	if err == nil {
 		rest, _ = io.ReadAll(io.LimitReader(r, 4096)) // wait for EOF; a read error only shortens the reason
 	}
+
 	p.why = line + string(rest)
 	_ = report.Close()
 	status, err := p.os.Wait()
 	if err == nil {
 		p.total = status.UserTime() + status.SystemTime()
 	}
+
 	switch {
 	case err != nil:
 		p.why = fmt.Sprintf("waiting for its exit failed: %v", err)
@@ -199,6 +204,7 @@ func findProcesses(procRoot, rule string) ([]int, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list processes: %w", err)
 	}
+
 	want := strings.Join([]string{"mooring-agent", Command, rule, ""}, "\x00")
 	var found []int
 	for _, e := range entries {

@@ -65,6 +65,7 @@ func memoryCgroup(membership string) (string, error) {
 			path = f[2] + "/"
 		}
 	}
+
 	if path == "" {
 		return "", errors.New("the process has no memory cgroup")
 	}
@@ -94,6 +95,7 @@ func serveEvents(group int, answer func(*unix.FanotifyEventMetadata) error) erro
 		if err != nil {
 			return fmt.Errorf("read fanotify events: %w", err)
 		}
+
 		for at := 0; at+int(unsafe.Sizeof(unix.FanotifyEventMetadata{})) <= n; {
 			event := (*unix.FanotifyEventMetadata)(unsafe.Pointer(&buffer[at]))
 			at += int(event.Event_len)
@@ -153,7 +155,8 @@ func withGroup(marked ...*os.File) ([]*os.File, error) {
 
 // openGroup creates a fanotify group for permission events.
 func openGroup() (*os.File, error) {
-	fd, err := unix.FanotifyInit(unix.FAN_CLASS_CONTENT|unix.FAN_CLOEXEC|unix.FAN_UNLIMITED_QUEUE, unix.O_RDONLY|unix.O_CLOEXEC|unix.O_LARGEFILE|unix.O_NONBLOCK)
+	fd, err := unix.FanotifyInit(unix.FAN_CLASS_CONTENT|unix.FAN_CLOEXEC|unix.FAN_UNLIMITED_QUEUE,
+		unix.O_RDONLY|unix.O_CLOEXEC|unix.O_LARGEFILE|unix.O_NONBLOCK)
 	if err != nil {
 		return nil, fmt.Errorf("create a fanotify group: %w", err)
 	}
@@ -183,6 +186,7 @@ func (h *Handler) findVolume(r change.LoadRule) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open data directory %s: %w", path, err)
 	}
+
 	dir := os.NewFile(uintptr(fd), path)
 	err = func() error {
 		var st unix.Stat_t
@@ -192,6 +196,7 @@ func (h *Handler) findVolume(r change.LoadRule) (*os.File, error) {
 		if major, minor := unix.Major(st.Dev), unix.Minor(st.Dev); major != r.Major || minor != r.Minor {
 			return fmt.Errorf("the data directory has moved to device %d:%d: retry in a few seconds", major, minor)
 		}
+
 		root, err := os.OpenFile(fmt.Sprintf("%s/%d/root", h.procRoot, r.PID), unix.O_PATH|unix.O_DIRECTORY, 0)
 		if err != nil {
 			return fmt.Errorf("open the instance's root: %w", err)
@@ -202,6 +207,7 @@ func (h *Handler) findVolume(r change.LoadRule) (*os.File, error) {
 		if err := errors.Join(err1, err2); err != nil {
 			return err
 		}
+
 		if of == all {
 			return errors.New("the data directory shares a mount with the instance's programs, which would also be blocked: put the data on its own volume")
 		}
@@ -242,10 +248,12 @@ func mountMarked(pid int, volume *os.File) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+
 	info, err := os.ReadFile(fmt.Sprintf("/proc/%d/fdinfo/%d", pid, fileFD+1))
 	if err != nil {
 		return false, fmt.Errorf("verify the fanotify mark: %w", err)
 	}
+
 	// "fanotify mnt_id:12 mflags:0 mask:30000 ignored_mask:0", all hexadecimal.
 	for line := range strings.Lines(string(info)) {
 		var number, flags, mask uint64

@@ -59,10 +59,17 @@ func (n *node) reads(t *testing.T, dir string) change.LoadRule {
 // container runtime freezes a container.
 func confine(t *testing.T, start func()) (freeze func()) {
 	t.Helper()
-	root, file, frozen, thawed := cgroups, "cgroup.freeze", "1", "0"
+	root := cgroups
+	file := "cgroup.freeze"
+	frozen := "1"
+	thawed := "0"
 	if !unified() {
-		root, file, frozen, thawed = filepath.Join(cgroups, "freezer"), "freezer.state", "FROZEN", "THAWED"
+		root = filepath.Join(cgroups, "freezer")
+		file = "freezer.state"
+		frozen = "FROZEN"
+		thawed = "THAWED"
 	}
+
 	dir := filepath.Join(root, "mooring-confined")
 	require.NoError(t, os.Mkdir(dir, 0o755))
 	t.Cleanup(func() {
@@ -91,7 +98,8 @@ func TestReadsOfTheInstanceWaitAndThoseOfOthersDoNot(t *testing.T) {
 	require.NoError(t, err)
 	defer writer.Close()
 
-	own, other := inside(), func() func() <-chan error { _, begin := reader(t, file); return begin }()
+	own := inside()
+	other := func() func() <-chan error { _, begin := reader(t, file); return begin }()
 	r := n.reads(t, dir)
 	h, fault := begin(t, &r)
 	waiting := own()
@@ -110,7 +118,8 @@ func TestReadsOfTheInstanceWaitAndThoseOfOthersDoNot(t *testing.T) {
 	require.Empty(t, left)
 
 	t.Run("with an agent that is killed", func(t *testing.T) {
-		next, last := inside(), inside()
+		next := inside()
+		last := inside()
 		r := n.reads(t, dir)
 		a := run(t, "agent", encode(t, r), "")
 		waiting := next()
@@ -121,7 +130,8 @@ func TestReadsOfTheInstanceWaitAndThoseOfOthersDoNot(t *testing.T) {
 	})
 	t.Run("with an agent that is frozen with all in its cgroups", func(t *testing.T) {
 		t.Setenv(leaves, cgroups)
-		next, last := inside(), inside()
+		next := inside()
+		last := inside()
 		r := n.reads(t, dir)
 		freeze := confine(t, func() { run(t, "agent", encode(t, r), "") })
 		waiting := next()

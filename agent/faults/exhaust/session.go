@@ -69,10 +69,12 @@ func openSession(loan *activeprobe.Loan) (files []*os.File, err error) {
 		}
 		files = append(files, counter)
 	}
+
 	out, in, err := os.Pipe()
 	if err != nil {
 		return files, fmt.Errorf("create a pipe for a login: %w", err)
 	}
+
 	files = append(files, out)
 	// The pipe buffers active.MaxLoan bytes, so the write blocks only if the node is short of pipe
 	// memory.
@@ -130,12 +132,14 @@ func (h *Handler) AwaitLogin(c change.Change) error {
 	if !needsLogin(*c.Load) {
 		return nil
 	}
+
 	h.mu.Lock()
 	p := h.running[encodeRule(*c.Load)]
 	h.mu.Unlock()
 	if p == nil {
 		return errors.New("the load has already finished")
 	}
+
 	for deadline := time.Now().Add(sessionTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		if n, err := h.Hits(c); err != nil || n > 0 {
 			return err

@@ -30,7 +30,13 @@ type tables struct {
 // options are those of a server in the Debian tree: this machine itself in the virtual
 // machine, elsewhere MOORING_ROOTFS.
 func options(t *testing.T, name string, args ...string) dbserver.Options {
-	o := dbserver.Options{Root: os.Getenv("MOORING_ROOTFS"), Dir: "/srv/test/" + name, Address: "127.0.0.1", Port: int(dbserver.Port(t)), Args: args}
+	o := dbserver.Options{
+		Root:    os.Getenv("MOORING_ROOTFS"),
+		Dir:     "/srv/test/" + name,
+		Address: "127.0.0.1",
+		Port:    int(dbserver.Port(t)),
+		Args:    args,
+	}
 	t.Cleanup(func() { require.NoError(t, os.RemoveAll(filepath.Join("/", o.Root, o.Dir))) })
 	return o
 }
@@ -58,7 +64,8 @@ func mariaDB(t *testing.T) tables {
 	t.Cleanup(func() { require.NoError(t, s.Stop()) })
 	db := tables{s, "`Sh op`.`or\"ders`", "`Sh op`.others"}
 	db.ask(t, "FLUSH PRIVILEGES; CREATE USER root@'127.0.0.1'; GRANT ALL ON *.* TO root@'127.0.0.1' WITH GRANT OPTION; CREATE DATABASE `Sh op`; CREATE DATABASE private; "+
-		"CREATE TABLE "+db.orders+" ENGINE=InnoDB AS SELECT 1 AS n; CREATE TABLE "+db.others+" ENGINE=InnoDB AS SELECT 1 AS n; CREATE TABLE private.others (n int); "+
+		"CREATE TABLE "+db.orders+" ENGINE=InnoDB AS SELECT 1 AS n; CREATE TABLE "+db.others+
+		" ENGINE=InnoDB AS SELECT 1 AS n; CREATE TABLE private.others (n int); "+
 		"CREATE USER mooring@localhost IDENTIFIED BY '"+secret+"', mooring@'127.0.0.1' IDENTIFIED BY '"+secret+"'; "+
 		"GRANT PROCESS ON *.* TO "+mariaAccounts+"; GRANT SELECT, LOCK TABLES, TRIGGER ON `Sh op`.* TO "+mariaAccounts)
 	return db
@@ -91,7 +98,8 @@ func (s tables) rule(resource change.Resource) change.LoadRule {
 // refuses applies a rule that cannot be, and returns why.
 func (s tables) refuses(t *testing.T, r change.LoadRule, as Logins) error {
 	t.Helper()
-	h, c := New("/proc"), change.Change{Class: change.Load, Load: &r}
+	h := New("/proc")
+	c := change.Change{Class: change.Load, Load: &r}
 	h.Logins = as
 	require.NoError(t, h.Apply(c))
 	go renewing(t.Context(), h)
@@ -129,7 +137,8 @@ func TestSessionsInPostgres(t *testing.T) {
 		r := db.rule(change.Lock)
 		r.Table = "sessions"
 		require.ErrorContains(t, db.refuses(t, r, logins), "specify a")
-		r.Schema, r.Table = "pg_catalog", "pg_database"
+		r.Schema = "pg_catalog"
+		r.Table = "pg_database"
 		require.ErrorContains(t, db.refuses(t, r, logins), "could block the server itself")
 	})
 	t.Run("a lock that a replica would take is refused, and ends when one appears", func(t *testing.T) {
@@ -142,12 +151,14 @@ func TestSessionsInPostgres(t *testing.T) {
 		h, fault := begin(t, &r)
 		received := filepath.Join(db.Dir, "received")
 		require.NoError(t, os.Mkdir(filepath.Join("/", db.Root, received), 0o700))
-		stream, err := dbserver.Command(t.Context(), db.Root, "", "pg_receivewal", "-h", db.Address, "-p", strconv.Itoa(db.Port), "-U", "postgres", "-D", received)
+		stream, err := dbserver.Command(t.Context(), db.Root, "", "pg_receivewal", "-h", db.Address, "-p", strconv.Itoa(db.Port), "-U",
+			"postgres", "-D", received)
 		require.NoError(t, err)
 		stream.SysProcAttr.Pdeathsig = syscall.SIGKILL
 		require.NoError(t, dbserver.Launch(stream.Start))
 		defer func() { _ = stream.Process.Kill(); _ = stream.Wait() }()
-		require.Eventually(t, func() bool { return strings.Contains(h.Ended(fault), "(one is connected)") }, 45*time.Second, 100*time.Millisecond)
+		require.Eventually(t, func() bool { return strings.Contains(h.Ended(fault), "(one is connected)") }, 45*time.Second,
+			100*time.Millisecond)
 		require.ErrorContains(t, db.refuses(t, r, logins), "the replicas of this server (one is connected)")
 	})
 	t.Run("no more sessions than the account may have", func(t *testing.T) {
@@ -162,11 +173,13 @@ func TestSessionsInMariaDB(t *testing.T) {
 	db := mariaDB(t)
 	db.locks(t)
 	t.Run("what would lock other tables is refused", func(t *testing.T) {
-		db.ask(t, "CREATE VIEW `Sh op`.v AS SELECT * FROM "+db.others+"; CREATE TRIGGER `Sh op`.t AFTER INSERT ON "+db.others+" FOR EACH ROW INSERT INTO "+db.orders+" VALUES (1)")
+		db.ask(t, "CREATE VIEW `Sh op`.v AS SELECT * FROM "+db.others+"; CREATE TRIGGER `Sh op`.t AFTER INSERT ON "+db.others+
+			" FOR EACH ROW INSERT INTO "+db.orders+" VALUES (1)")
 		r := db.rule(change.Lock)
 		r.Table = "v"
 		require.ErrorContains(t, db.refuses(t, r, logins), "a view")
-		r.Table, r.Exclusive = "others", true
+		r.Table = "others"
+		r.Exclusive = true
 		require.ErrorContains(t, db.refuses(t, r, logins), "a table with triggers")
 		db.ask(t, "REVOKE TRIGGER ON `Sh op`.* FROM "+mariaAccounts)
 		require.ErrorContains(t, db.refuses(t, r, logins), "grant TRIGGER on it")
@@ -179,7 +192,8 @@ func TestSessionsInMariaDB(t *testing.T) {
 }
 
 func TestSessionsInRedis(t *testing.T) {
-	s, err := dbserver.StartRedis(t.Context(), options(t, "asked-redis", strings.Fields("--user mooring on >"+secret+" +auth +ping +info")...))
+	s, err := dbserver.StartRedis(t.Context(),
+		options(t, "asked-redis", strings.Fields("--user mooring on >"+secret+" +auth +ping +info")...))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Stop()) })
 	db := tables{Server: s}
@@ -199,7 +213,8 @@ func TestSessionsInRedis(t *testing.T) {
 
 // locks has statements wait for a table, and ends that in each way.
 func (s tables) locks(t *testing.T) {
-	read, write := "SELECT * FROM "+s.orders, "UPDATE "+s.orders+" SET n = n + 1"
+	read := "SELECT * FROM " + s.orders
+	write := "UPDATE " + s.orders + " SET n = n + 1"
 	r := s.rule(change.Lock)
 	h, fault := begin(t, &r)
 	writer := s.begin(t, write)
@@ -249,7 +264,8 @@ func (s tables) locks(t *testing.T) {
 	})
 	t.Run("a table that the account may not lock", func(t *testing.T) {
 		r := s.rule(change.Lock)
-		r.Schema, r.Table = map[bool]string{true: "Sh op", false: "private"}[strings.HasPrefix(s.orders, `"`)], "others"
+		r.Schema = map[bool]string{true: "Sh op", false: "private"}[strings.HasPrefix(s.orders, `"`)]
+		r.Table = "others"
 		require.ErrorContains(t, s.refuses(t, r, logins), "grant UPDATE on it")
 	})
 	t.Run("a login that is refused is tried once", func(t *testing.T) {
@@ -289,9 +305,11 @@ func (s tables) asked(t *testing.T, count string) {
 		if !heavy { // which an emulated processor may not finish in time
 			require.Zero(t, h.Failed(fault))
 		}
+
 		require.NoError(t, h.Revert(fault))
 		require.Eventually(t, func() bool { return s.ask(t, count) == "0" }, 45*time.Second, 100*time.Millisecond)
 	}
+
 	a := run(t, "agent", encode(t, s.rule(change.Statements)), "")
 	require.Equal(t, "2", s.ask(t, count))
 	a.kill()

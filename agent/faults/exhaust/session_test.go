@@ -31,15 +31,27 @@ type account struct {
 func (a *account) Lend(_ context.Context, pid int) (*activeprobe.Loan, error) {
 	if a.port != 0 {
 		return &activeprobe.Loan{
-			Target: activeprobe.Target{ID: "db", Engine: state.Redis, PID: pid, Ports: []uint16{a.port}, Spec: state.ProbeSpec{TLS: state.TLSDisable}},
-			Login:  activeprobe.Login{Username: "mooring", Password: []byte(a.password)},
+			Target: activeprobe.Target{
+				ID:     "db",
+				Engine: state.Redis,
+				PID:    pid,
+				Ports:  []uint16{a.port},
+				Spec:   state.ProbeSpec{TLS: state.TLSDisable},
+			},
+			Login: activeprobe.Login{Username: "mooring", Password: []byte(a.password)},
 		}, nil
 	}
+
 	name, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid))
 	if err != nil {
 		return nil, err
 	}
-	engine := map[string]state.Engine{"postgres": state.PostgreSQL, "mariadbd": state.MariaDB, "redis-server": state.Redis}[strings.TrimSpace(string(name))]
+
+	engine := map[string]state.Engine{
+		"postgres":     state.PostgreSQL,
+		"mariadbd":     state.MariaDB,
+		"redis-server": state.Redis,
+	}[strings.TrimSpace(string(name))]
 	return &activeprobe.Loan{
 		Target: activeprobe.Target{ID: "db", Engine: engine, PID: pid, PIDs: []int{pid}, Spec: state.ProbeSpec{TLS: state.TLSDisable}},
 		Login:  activeprobe.Login{Username: "mooring", Password: []byte(a.password)},
@@ -73,6 +85,7 @@ func (s *scripted) Ask(words ...string) (reply.Rows, error) {
 			return reply.Rows{}, err
 		}
 	}
+
 	for begins, rows := range s.answers {
 		if strings.HasPrefix(text, begins) {
 			return reply.Of(rows...), nil
@@ -93,7 +106,12 @@ func TestTableNamesCannotInjectSQL(t *testing.T) {
 func TestALockThatWouldReachReplicasIsNotTaken(t *testing.T) {
 	r := change.LoadRule{Resource: change.Lock, Schema: "public", Table: "orders", Exclusive: true}
 	l := &locker{rule: r}
-	s := &scripted{answers: map[string][][]string{"SELECT 'one is connected'": {{"one is connected"}, {"slot east"}}, "SELECT pid FROM pg_locks": {{"11"}}}}
+	s := &scripted{
+		answers: map[string][][]string{
+			"SELECT 'one is connected'": {{"one is connected"}, {"slot east"}},
+			"SELECT pid FROM pg_locks":  {{"11"}},
+		},
+	}
 	require.ErrorContains(t, l.lock(s, lockingOf(state.PostgreSQL, r)), "the replicas of this server (one is connected, slot east)")
 	require.NotContains(t, strings.Join(s.asked, "\n"), "LOCK TABLE")
 
@@ -105,7 +123,8 @@ func TestALockThatWouldReachReplicasIsNotTaken(t *testing.T) {
 func TestALockEndsWhenAReplicaAppears(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := change.LoadRule{Resource: change.Lock, Schema: "public", Table: "orders", Exclusive: true}
-		l, s := &locker{rule: r, count: func(int64) error { return nil }}, &scripted{}
+		l := &locker{rule: r, count: func(int64) error { return nil }}
+		s := &scripted{}
 		ended := make(chan error, 1)
 		go func() { ended <- l.watch(s, lockingOf(state.PostgreSQL, r)) }()
 		time.Sleep(time.Minute)
@@ -141,13 +160,18 @@ func TestALockThatWouldReachFurtherThanTheTableIsNotTaken(t *testing.T) {
 func TestLockErrorsNameTheNextStep(t *testing.T) {
 	l := &locker{rule: change.LoadRule{Schema: "public", Table: "orders"}}
 	for reason, says := range map[string]string{
-		activeprobe.ReasonDenied: "grant UPDATE on it", activeprobe.ReasonSchema: "specify its database in spec.probe",
-		activeprobe.ReasonTimeout: "more than a second", activeprobe.ReasonReadOnly: "choose the primary", activeprobe.ReasonGone: `lock "public"."orders": gone`,
+		activeprobe.ReasonDenied:   "grant UPDATE on it",
+		activeprobe.ReasonSchema:   "specify its database in spec.probe",
+		activeprobe.ReasonTimeout:  "more than a second",
+		activeprobe.ReasonReadOnly: "choose the primary",
+		activeprobe.ReasonGone:     `lock "public"."orders": gone`,
 	} {
 		s := &scripted{fails: map[string]error{"LOCK": &activeprobe.Failure{Reason: reason}}}
 		require.ErrorContains(t, l.lock(s, lockingOf(state.PostgreSQL, l.rule)), says)
 	}
-	require.ErrorContains(t, l.lock(&scripted{}, lockingOf(state.MySQL, l.rule)), "specify a table, not a view", "the server did not confirm it")
+
+	require.ErrorContains(t, l.lock(&scripted{}, lockingOf(state.MySQL, l.rule)), "specify a table, not a view",
+		"the server did not confirm it")
 }
 
 func TestStatementsThatWaitAreCountedOnce(t *testing.T) {
@@ -186,10 +210,12 @@ func TestABurstKeepsToItsRate(t *testing.T) {
 				for i := range b.sessions {
 					go func() { ended <- b.runSession(s, loadStatement(state.PostgreSQL, false), i) }()
 				}
+
 				time.Sleep(10 * time.Second)
 				done := b.done.Load()
 				s.mu.Lock()
-				s.takes, s.fails = 0, map[string]error{"SELECT": &activeprobe.Failure{Reason: activeprobe.ReasonTimeout, Answered: true}}
+				s.takes = 0
+				s.fails = map[string]error{"SELECT": &activeprobe.Failure{Reason: activeprobe.ReasonTimeout, Answered: true}}
 				s.mu.Unlock()
 				time.Sleep(time.Second)
 				// Beside a second's worth one of each session was under way, and one was late.
@@ -200,6 +226,7 @@ func TestABurstKeepsToItsRate(t *testing.T) {
 				for range b.sessions {
 					require.ErrorContains(t, <-ended, "the connection ended")
 				}
+
 				require.GreaterOrEqual(t, done, c.low)
 				require.LessOrEqual(t, done, c.high)
 			})
@@ -209,7 +236,8 @@ func TestABurstKeepsToItsRate(t *testing.T) {
 
 // asks is a load that logs in to the test itself, and was begun.
 func asks(t *testing.T, l net.Listener) (*Handler, *account, change.Change) {
-	h, a := New("/proc"), &account{password: secret, port: uint16(l.Addr().(*net.TCPAddr).Port)}
+	h := New("/proc")
+	a := &account{password: secret, port: uint16(l.Addr().(*net.TCPAddr).Port)}
 	h.Logins = a
 	c := change.Change{Class: change.Load, Load: &change.LoadRule{
 		Resource: change.Statements, PID: os.Getpid(), Life: os.Getpid(), Count: 1, Rate: 1, Deadline: bootTime() + time.Minute,
@@ -250,12 +278,14 @@ func TestALoginThatIsRefusedIsToldOnce(t *testing.T) {
 	for range 2 {
 		require.ErrorContains(t, h.AwaitLogin(c), refused)
 	}
+
 	require.NoError(t, h.Revert(c))
 	require.Equal(t, 1, a.refused)
 }
 
 func TestWithoutALoginNothingIsTried(t *testing.T) {
 	for _, r := range []change.Resource{change.Lock, change.Statements} {
-		require.ErrorContains(t, New("/proc").Prepare(&change.Change{Class: change.Load, Load: &change.LoadRule{Resource: r, PID: 1}}), "has no database logins")
+		require.ErrorContains(t, New("/proc").Prepare(&change.Change{Class: change.Load, Load: &change.LoadRule{Resource: r, PID: 1}}),
+			"has no database logins")
 	}
 }

@@ -47,10 +47,12 @@ func (f *filler) grow() (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	piece := min(room, f.stride) / block * block
 	if piece <= 0 {
 		return false, nil
 	}
+
 	// A failed call keeps the blocks that it allocated, and a retry at the same offset reuses them.
 	err = unix.Fallocate(f.fd, 0, f.at, piece)
 	switch {
@@ -125,6 +127,7 @@ func (h *Handler) openSpace(r *change.LoadRule) (*os.File, error) {
 	if err := fillable(dir, r); err != nil {
 		return nil, err
 	}
+
 	fd, err := unix.Openat(dir, ".", unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("create an unnamed file (the file system must be writable and support O_TMPFILE): %w", err)
@@ -144,8 +147,10 @@ func fillable(dir int, r *change.LoadRule) error {
 		return fmt.Errorf("the data directory has moved to device %d:%d: retry in a few seconds", major, minor)
 	}
 	if fs.Type != ext4 && fs.Type != xfs {
-		return fmt.Errorf("the data directory is on a file system of type %#x: only ext4 and XFS are known to release the space immediately", fs.Type)
+		return fmt.Errorf(
+			"the data directory is on a file system of type %#x: only ext4 and XFS are known to release the space immediately", fs.Type)
 	}
+
 	project, err := projectOf(dir)
 	if err != nil {
 		return err
@@ -153,10 +158,12 @@ func fillable(dir int, r *change.LoadRule) error {
 	if project != 0 {
 		return fmt.Errorf("the data directory is under the quota of project %d: the fault would fill the quota, which others may share, instead of the disk", project)
 	}
+
 	room, _, err := spaceRoom(dir, r.FreeBytes)
 	if err != nil {
 		return err
 	}
+
 	r.Before = max(0, int64(fs.Bavail)*int64(fs.Bsize))
 	if room < 2*margin {
 		return fmt.Errorf("the file system has only %dMi free, so the load would allocate nothing: choose a lower free", r.Before>>20)

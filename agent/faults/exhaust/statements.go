@@ -30,9 +30,12 @@ func loadStatement(e state.Engine, heavy bool) statement {
 		}
 		return statement{"/* mooring */ SELECT SCHEMA_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'information_schema'"}
 	}
+
 	if e == state.MongoDB {
 		if heavy { // sums 10,000 numbers
-			return statement{`{"aggregate": 1, "pipeline": [{"$documents": [{}]}, {"$project": {"n": {"$sum": {"$range": [0, 10000]}}}}], "cursor": {}}`}
+			return statement{
+				`{"aggregate": 1, "pipeline": [{"$documents": [{}]}, {"$project": {"n": {"$sum": {"$range": [0, 10000]}}}}], "cursor": {}}`,
+			}
 		}
 		return statement{`{"ping": 1}`}
 	}
@@ -65,16 +68,19 @@ func (b *statementLoad) work() error {
 	if err != nil {
 		return err
 	}
+
 	stmt := loadStatement(b.loan.Target.Engine, b.heavy)
 	// Fail early if the account cannot run the statement.
 	if _, err := sessions[0].Ask(stmt...); err != nil {
 		return fmt.Errorf("the probe's account cannot run %q: %w", stmt[0], err)
 	}
+
 	b.done.Add(1)
 	ended := make(chan error, len(sessions))
 	for i, s := range sessions {
 		go func() { ended <- b.runSession(s, stmt, i) }()
 	}
+
 	for left := len(sessions); ; {
 		if err := errors.Join(count(fileFD, b.done.Load()), count(failedFD, b.failed.Load())); err != nil {
 			return err
@@ -100,6 +106,7 @@ func (b *statementLoad) runSession(s reply.Querier, stmt statement, i int) error
 		if late := time.Now().Add(-catchUp); next.Before(late) {
 			next = late
 		}
+
 		_, err := s.Ask(stmt...)
 		var f *activeprobe.Failure
 		switch {

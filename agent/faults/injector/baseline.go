@@ -31,6 +31,7 @@ func (ma *Manager) recordBaseline(f *activeFault) error {
 				return fmt.Errorf("%s before %s on %q: %w", h.cleanupName(), f.Kind, f.Instance, err)
 			}
 		}
+
 		subject, now, err := ma.handlers.observe(c)
 		if err != nil {
 			return reject.Refused(fmt.Errorf("read %s before %s on %q: %w", subject, f.Kind, f.Instance, err))
@@ -43,19 +44,24 @@ func (ma *Manager) recordBaseline(f *activeFault) error {
 // verify compares the current state with the baseline of f, and records differences as residue. The
 // caller holds mu.
 func (ma *Manager) verify(f *activeFault) {
-	f.Verified, f.Residue = false, nil
+	f.Verified = false
+	f.Residue = nil
 	if !f.lasts() {
 		f.Err = "the agent was killed during this action, so its outcome is unknown"
 		return
 	}
 	if f.op.BootID != ma.host.BootID() {
 		// Changes that survive a reboot have been rolled back. See change.Class.
-		f.Verified, f.Err = true, "the node was rebooted during the fault"
+		f.Verified = true
+		f.Err = "the node was rebooted during the fault"
 		if takesDown(f.op) {
-			f.Reason, f.Err, f.Hits = nodeStarted, "", 1
+			f.Reason = nodeStarted
+			f.Err = ""
+			f.Hits = 1
 		}
 		return
 	}
+
 	var problems, notes []string
 	after := baseline{}
 	seen := map[string]bool{}
@@ -69,23 +75,29 @@ func (ma *Manager) verify(f *activeFault) {
 			problems = append(problems, fmt.Sprintf("read %s after the rollback: %v", subject, err))
 		case ma.handlers.setByOthers(c, now):
 			seen[subject] = true
-			notes = append(notes, fmt.Sprintf("another process set %s to %q during the fault; the agent kept that value", subject, strings.Join(now, "; ")))
+			notes = append(notes,
+				fmt.Sprintf("another process set %s to %q during the fault; the agent kept that value", subject, strings.Join(now, "; ")))
 		default:
-			seen[subject], after[subject] = true, now
+			seen[subject] = true
+			after[subject] = now
 		}
 	}
+
 	for _, subject := range slices.Sorted(maps.Keys(f.before)) {
 		if now, ok := after[subject]; ok {
 			f.Residue = append(f.Residue, difference(subject, f.before[subject], now)...)
 		}
 	}
+
 	f.Verified = len(problems) == 0 && len(f.before) == len(seen)
 	if len(problems) == 0 && !f.Verified {
 		problems = []string{"the state before the fault was not recorded"}
 	}
+
 	f.Err = strings.Join(append(problems, notes...), "; ")
 	if len(f.Residue) > 0 {
-		ma.log.Error("fault was not fully rolled back", "component", "chaos", "uid", f.UID, "kind", f.Kind, "instance", f.Instance, "residue", f.Residue)
+		ma.log.Error("fault was not fully rolled back", "component", "chaos", "uid", f.UID, "kind", f.Kind, "instance", f.Instance,
+			"residue", f.Residue)
 	}
 }
 

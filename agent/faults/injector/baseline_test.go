@@ -25,9 +25,14 @@ func thawed(t *testing.T, f *fixture, in *state.Instance) (*activeFault, string)
 	path := filepath.Join(f.Root, "cgroup", in.Cgroup.Path, "cgroup.freeze")
 	return &activeFault{
 		Fault: state.Fault{UID: "f1", Kind: "freeze", Instance: in.ID, Phase: state.FaultActive},
-		op: &change.Operation{ID: "f1", Kind: "fault/freeze", Instance: in.ID, BootID: "boot-1", Deadline: time.Hour, Changes: []change.Change{
-			{Class: change.Freeze, File: &change.FileChange{Path: path, CgroupID: in.Cgroup.ID, New: "1", Old: "0"}},
-		}},
+		op: &change.Operation{ID: "f1",
+			Kind:     "fault/freeze",
+			Instance: in.ID,
+			BootID:   "boot-1",
+			Deadline: time.Hour,
+			Changes: []change.Change{
+				{Class: change.Freeze, File: &change.FileChange{Path: path, CgroupID: in.Cgroup.ID, New: "1", Old: "0"}},
+			}},
 	}, path
 }
 
@@ -123,7 +128,9 @@ func ofANewerVersion(t *testing.T, fx *fixture, in *state.Instance, boot string,
 	t.Helper()
 	a := fx.agent(t)
 	f, path := thawed(t, fx, in)
-	f.Kind, f.op.BootID, f.op.Deadline = "meteor", boot, deadline
+	f.Kind = "meteor"
+	f.op.BootID = boot
+	f.op.Deadline = deadline
 	marker, err := json.Marshal(keeper.Duty{Changes: f.op.Changes, Deadline: deadline})
 	require.NoError(t, err)
 	fakenode.Write(t, filepath.Join(keeperDir(a.host), "f1"), string(marker))
@@ -157,9 +164,11 @@ func TestAFaultOfANewerVersionIsNotSaidToBeOver(t *testing.T) {
 	require.Equal(t, "0\n", string(now), "its keeper may have been killed, too")
 	_, err = b.faults.Stop("f1")
 	require.ErrorContains(t, err, "or a newer one")
-	_, _, err = b.faults.Start(t.Context(), chaos.Spec{UID: "f2", Kind: "freeze", Instance: in.ID, Duration: time.Minute}, Options{DryRun: true})
+	_, _, err = b.faults.Start(t.Context(), chaos.Spec{UID: "f2", Kind: "freeze", Instance: in.ID, Duration: time.Minute},
+		Options{DryRun: true})
 	require.ErrorContains(t, err, `still has fault "f1"`)
-	_, _, err = b.faults.Start(t.Context(), chaos.Spec{UID: "f3", Kind: "freeze", Instance: other.ID, Duration: time.Minute}, Options{DryRun: true})
+	_, _, err = b.faults.Start(t.Context(), chaos.Spec{UID: "f3", Kind: "freeze", Instance: other.ID, Duration: time.Minute},
+		Options{DryRun: true})
 	require.NoError(t, err, "another instance can be broken")
 	records, err := b.journal.Records()
 	require.NoError(t, err)
@@ -188,6 +197,7 @@ func TestNewerVersionsFaultDoesNotBlockForever(t *testing.T) {
 					require.True(t, ok, "its keeper may be at it still")
 					time.Sleep(2 * time.Second)
 				}
+
 				_, ok := b.faults.ActiveOn(in.ID)
 				require.False(t, ok)
 				require.Empty(t, b.faults.Unfinished())
@@ -209,5 +219,6 @@ func TestDifferencesAreSaidInOneLine(t *testing.T) {
 	require.Empty(t, difference("x", nil, []string{}))
 	require.Equal(t, []string{"interface veth1: was qdisc noqueue 0:0 parent root, is qdisc a; qdisc b"},
 		difference("interface veth1", []string{"qdisc noqueue 0:0 parent root"}, []string{"qdisc a", "qdisc b"}))
-	require.Equal(t, []string{"file faults of cgroup 4: was nothing, is rule"}, difference("file faults of cgroup 4", nil, []string{"rule"}))
+	require.Equal(t, []string{"file faults of cgroup 4: was nothing, is rule"},
+		difference("file faults of cgroup 4", nil, []string{"rule"}))
 }

@@ -49,7 +49,8 @@ func ProbeNodeFaults(h *host.Host, allowed []string, others []state.Capability) 
 		if slices.Contains(allowed, name) {
 			detail, err := probeNodeFault(h, allowed, name, others)
 
-			c.OK, c.Detail = err == nil, detail
+			c.OK = err == nil
+			c.Detail = detail
 			if err != nil {
 				c.Detail = err.Error()
 			}
@@ -88,7 +89,8 @@ func FileDenied(others []state.Capability) state.Capability {
 	case fanotify.OK:
 		c.Detail = "by fanotify, so opens fail with EPERM instead of EACCES"
 	default:
-		c.OK, c.Detail = false, "requires the capability io-error or io-hang: follow the advice for either"
+		c.OK = false
+		c.Detail = "requires the capability io-error or io-hang: follow the advice for either"
 	}
 	return c
 }
@@ -102,10 +104,12 @@ func ProbeDisk(h *host.Host) (string, error) {
 	if len(disks) == 0 {
 		return "", errors.New("the node has no disk")
 	}
+
 	first := disks[0]
 	if i := slices.IndexFunc(disks, func(dir string) bool { _, err := os.Stat(filepath.Join(dir, "device")); return err == nil }); i >= 0 {
 		first = disks[i]
 	}
+
 	d, err := readDevice(first)
 	if err != nil {
 		return "", err
@@ -123,6 +127,7 @@ func ProbeSignals() (string, error) {
 	if err := proc.SignalPidfd(fd, os.Getpid(), 0); err != nil {
 		return "", fmt.Errorf("signal a process: %w", err)
 	}
+
 	may, err := host.Capable(unix.CAP_KILL)
 	if err != nil {
 		return "", err

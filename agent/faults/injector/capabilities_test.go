@@ -10,7 +10,8 @@ import (
 
 func TestANodeIsIsolatedWithoutNetem(t *testing.T) {
 	for _, loses := range []bool{true, false} {
-		all := ProbeNodeFaults(nil, []string{"node-isolate"}, []state.Capability{{Name: "net-loss", OK: loses}, {Name: "net-delay", OK: !loses}})
+		all := ProbeNodeFaults(nil, []string{"node-isolate"},
+			[]state.Capability{{Name: "net-loss", OK: loses}, {Name: "net-delay", OK: !loses}})
 		s := state.Snapshot{Capabilities: all}
 		require.Equal(t, loses, s.Capability("node-isolate").OK)
 		require.Contains(t, s.Capability("node-restart").Detail, "not allowed on this node")

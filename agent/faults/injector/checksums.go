@@ -76,6 +76,7 @@ func checkDataChecksums(control []byte) error {
 	if !known {
 		return fmt.Errorf("cannot read the data checksum setting from pg_control version %d", version)
 	}
+
 	for end := 64; end+4 <= len(control); end += 4 {
 		if crc32.Checksum(control[:end], castagnoli) != binary.NativeEndian.Uint32(control[end:]) {
 			continue

@@ -41,7 +41,9 @@ func TestChecksumsOfPagesAreReadFromTheControlFile(t *testing.T) {
 			} else {
 				require.ErrorContains(t, err, c.want)
 			}
-			require.NoError(t, a.inspector.checksums(&state.Instance{Engine: state.MariaDB, MainPID: 43, DataDir: "/data"}), "its pages always have them")
+
+			require.NoError(t, a.inspector.checksums(&state.Instance{Engine: state.MariaDB, MainPID: 43, DataDir: "/data"}),
+				"its pages always have them")
 		})
 	}
 }

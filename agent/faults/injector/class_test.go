@@ -53,7 +53,8 @@ func TestEveryClassHasItsBehavior(t *testing.T) {
 		{"deactivate", implements[deactivator]}, {"early", implements[earlyEnder]}, {"container", implements[containerBound]},
 		{"overwritable", implements[overwritable]}, {"renew", implements[Renewer]}, {"verify", implements[change.Verifier]},
 	}
-	handlers, classes := newFixture(t).agent(t).handlers, declaredClasses(t)
+	handlers := newFixture(t).agent(t).handlers
+	classes := declaredClasses(t)
 	require.ElementsMatch(t, classes, slices.Collect(maps.Keys(want)), "list the behavior of each class in this test")
 	for _, class := range classes {
 		h := handlers.Of(class)

@@ -24,6 +24,7 @@ func commanding(t *testing.T, f *fixture, revert string) (a *testAgent, said fun
 	for _, file := range []string{"cgroup.procs", "mooring.keeper/cgroup.procs"} {
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup", file), "")
 	}
+
 	log := filepath.Join(f.Root, "log")
 	program := filepath.Join(f.Root, "program")
 	fakenode.Write(t, program, "#!/bin/sh\necho $1 $2 $MOORING_INSTANCE >>"+log+"\n[ $1 = start ] || "+revert+"\n")
@@ -54,7 +55,13 @@ func (f *fixture) allow(t *testing.T, a *testAgent) {
 }
 
 func severed(uid string, d time.Duration) chaos.Spec {
-	return chaos.Spec{UID: uid, Kind: "custom-command", Instance: "orders", Duration: d, Params: map[string]string{"command": "cut", "arguments": "link=wan"}}
+	return chaos.Spec{
+		UID:      uid,
+		Kind:     "custom-command",
+		Instance: "orders",
+		Duration: d,
+		Params:   map[string]string{"command": "cut", "arguments": "link=wan"},
+	}
 }
 
 func TestACommandIsTakenBack(t *testing.T) {
@@ -131,6 +138,7 @@ func TestTheKeeperTakesACommandBackAtTheDeadline(t *testing.T) {
 		if time.Now().After(deadline) {
 			continue
 		}
+
 		require.NoError(t, err)
 		require.Eventually(t, func() bool { return strings.Contains(said(), "revert") }, fakenode.WaitTimeout, 10*time.Millisecond)
 		return

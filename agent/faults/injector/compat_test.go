@@ -21,7 +21,8 @@ import (
 func TestCompatFaultFiles(t *testing.T) {
 	contract.Fixture(t, "faults.json", func(t *testing.T, dir string) {
 		p := contract.Filled[historyEntry]()
-		p.Fault.UID, p.Fault.Phase = "fault-1", state.FaultEnded
+		p.Fault.UID = "fault-1"
+		p.Fault.Phase = state.FaultEnded
 		compatManager(dir).saveHistory(&activeFault{Fault: p.Fault, request: p.Asked})
 	}, func(t *testing.T, dir string) {
 		require.Equal(t, "Reason", compatHistory(t, dir)[0].Fault.Reason)
@@ -69,10 +70,17 @@ func TestCompatFaultFiles(t *testing.T) {
 func compatChanges() []change.Change {
 	c := contract.Filled[change.Change]()
 	c.File.Path = "/example/cpu.max"
-	c.Stall.File.Path, c.Stall.Tally, c.Stall.For, c.Stall.Every = "/example/cgroup.freeze", "/example/tally", time.Second, time.Minute
-	c.Load.Resource, c.Load.Groups[0].Path = change.Memory, "/example"
-	c.Command.Start, c.Command.Revert, c.Command.Debt = []string{"/example/start"}, []string{"/example/revert"}, "/example/debt"
-	c.Service.Unit, c.Service.Group = "example.service", "/example"
+	c.Stall.File.Path = "/example/cgroup.freeze"
+	c.Stall.Tally = "/example/tally"
+	c.Stall.For = time.Second
+	c.Stall.Every = time.Minute
+	c.Load.Resource = change.Memory
+	c.Load.Groups[0].Path = "/example"
+	c.Command.Start = []string{"/example/start"}
+	c.Command.Revert = []string{"/example/revert"}
+	c.Command.Debt = "/example/debt"
+	c.Service.Unit = "example.service"
+	c.Service.Group = "/example"
 	return []change.Change{
 		{Class: change.File, File: c.File}, {Class: change.Freeze, File: c.File}, {Class: change.Stall, Stall: c.Stall},
 		{Class: change.Net, Net: c.Net}, {Class: change.IO, IO: c.IO}, {Class: change.Clock, Clock: c.Clock},

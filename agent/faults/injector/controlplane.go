@@ -54,16 +54,20 @@ func nodeAddresses(procRoot string, r *change.NetRule, hostIPs []netip.Addr) ([]
 func ControlPlaneCapability(r discovery.Reachability) state.Capability {
 	c := state.Capability{Name: "api-server-spared", OK: len(r.Where.Machines) > 0}
 	if !c.OK {
-		c.Detail = "network faults exclude only the API server address that this agent uses, and pods might use others: " + units.OneLine(r.WhereErr)
+		c.Detail = "network faults exclude only the API server address that this agent uses, and pods might use others: " +
+			units.OneLine(r.WhereErr)
 		return c
 	}
+
 	var all []string
 	for _, a := range r.Where.Service {
 		all = append(all, a.String())
 	}
+
 	for _, a := range r.Where.Machines {
 		all = append(all, a.String())
 	}
+
 	c.Detail = "network faults exclude the API server at " + strings.Join(all, ", ")
 	return c
 }

@@ -13,9 +13,11 @@ import (
 )
 
 func TestNetworkFaultsLeaveTheAPIServerAloneWhereverItIs(t *testing.T) {
-	service, machine := netip.MustParseAddr("10.96.0.1"), netip.MustParseAddrPort("192.168.0.1:6443")
+	service := netip.MustParseAddr("10.96.0.1")
+	machine := netip.MustParseAddrPort("192.168.0.1:6443")
 	known := fakenode.APIServer{Where: discovery.Whereabouts{Service: []netip.Addr{service}, Machines: []netip.AddrPort{machine}}}
-	own, away := netip.MustParseAddrPort("10.96.0.1:443"), fakenode.APIServer{WhereErr: errors.New("away")}
+	own := netip.MustParseAddrPort("10.96.0.1:443")
+	away := fakenode.APIServer{WhereErr: errors.New("away")}
 	for name, c := range map[string]struct {
 		server fakenode.APIServer
 		own    netip.AddrPort
@@ -42,11 +44,13 @@ func TestNetworkFaultsLeaveTheAPIServerAloneWhereverItIs(t *testing.T) {
 			for _, p := range c.peers {
 				r.Peers = append(r.Peers, netip.MustParsePrefix(p))
 			}
+
 			err := h.setExclusions(r)
 			if c.says != "" {
 				require.ErrorContains(t, err, c.says)
 				return
 			}
+
 			require.NoError(t, err)
 			require.Equal(t, c.server.Where.Service, r.Spared)
 			require.Equal(t, c.spared, r.SparedPorts)

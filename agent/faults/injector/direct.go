@@ -23,12 +23,14 @@ func writesDirectly(procRoot string, pid int, volume state.Device) bool {
 	if err != nil {
 		return false
 	}
+
 	onVolume := map[string]bool{} // by mount ID
 	for line := range strings.Lines(string(mountinfo)) {
 		if f := strings.Fields(line); len(f) > 2 {
 			onVolume[f[0]] = f[2] == volume.String()
 		}
 	}
+
 	dir, err := os.Open(filepath.Join(process, "fdinfo"))
 	if err != nil {
 		return false
@@ -38,6 +40,7 @@ func writesDirectly(procRoot string, pid int, volume state.Device) bool {
 	if err != nil || len(names) == maxDescriptors {
 		return false
 	}
+
 	direct := false
 	for _, name := range names {
 		info, _ := os.ReadFile(filepath.Join(dir.Name(), name)) // empty if it was closed meanwhile

@@ -82,7 +82,8 @@ func (f *fixture) agentIn(t testing.TB, stateDir string) *testAgent {
 }
 
 func (a *testAgent) attach(prober *activeprobe.Prober) {
-	a.inspector, a.load.Logins = NewInspector(a.host, a.load, a.commands, prober, trendbook.NewBook()), prober
+	a.inspector = NewInspector(a.host, a.load, a.commands, prober, trendbook.NewBook())
+	a.load.Logins = prober
 	a.faults.Attach(a.inspector, prober)
 }
 

@@ -63,6 +63,7 @@ func tryUserWrites(changes []change.Change, clocks clockHandler, dryRun bool) er
 		default:
 			continue
 		}
+
 		if err := kernel.CheckUserWrites(); err != nil || dryRun {
 			return err
 		}

@@ -43,8 +43,10 @@ func (h *ioHandler) locate(r *change.IORule) error {
 	}
 	if major, minor := unix.Major(st.Dev), unix.Minor(st.Dev); major != r.Major || minor != r.Minor {
 		if !r.Elsewhere {
-			return fmt.Errorf("%q is on device %d:%d, but the data directory is on %d:%d: specify a path on the data volume", r.Path, major, minor, r.Major, r.Minor)
+			return fmt.Errorf("%q is on device %d:%d, but the data directory is on %d:%d: specify a path on the data volume", r.Path, major,
+				minor, r.Major, r.Minor)
 		}
+
 		var root unix.Stat_t
 		if err := unix.Stat(filepath.Join(h.procRoot, strconv.Itoa(r.PID), "root"), &root); err != nil {
 			return fmt.Errorf("inspect the root directory of process %d: %w", r.PID, err)
@@ -52,8 +54,11 @@ func (h *ioHandler) locate(r *change.IORule) error {
 		if root.Dev == st.Dev {
 			return fmt.Errorf("%q is on the root file system, which the instance shares: use a dedicated volume", r.Path)
 		}
-		r.Major, r.Minor = major, minor
+
+		r.Major = major
+		r.Minor = minor
 	}
+
 	r.Inode = st.Ino
 	return nil
 }
@@ -165,15 +170,18 @@ func (h *ioHandler) observe(c change.Change) (subject string, lines []string, er
 	if h.f == nil {
 		return subject, nil, nil
 	}
+
 	rules, err := h.f.Rules(c.IO.CgroupID)
 	if err != nil {
 		return subject, nil, err
 	}
+
 	for _, r := range rules {
 		if r.Place == c.IO.Place {
 			lines = append(lines, change.Change{Class: change.IO, IO: &r}.String())
 		}
 	}
+
 	slices.Sort(lines)
 	return subject, lines, nil
 }

@@ -58,6 +58,7 @@ func (h *netHandler) Prepare(c *change.Change) error {
 	if s := c.Net.Sockets; s != nil {
 		s.Dir = socketCgroup(h.cgroupRoot, s)
 	}
+
 	h.mu.Lock()
 	err := h.setExclusions(c.Net)
 	h.mu.Unlock()
@@ -94,7 +95,8 @@ func (h *netHandler) setExclusions(r *change.NetRule) error {
 	}
 
 	if len(r.Peers) > 0 && !slices.ContainsFunc(r.Peers, func(p netip.Prefix) bool { return affectsPeer(r, p) }) {
-		return fmt.Errorf("all peers are addresses of this node or the control plane, which faults never affect (%v): specify other peers", r.Peers)
+		return fmt.Errorf(
+			"all peers are addresses of this node or the control plane, which faults never affect (%v): specify other peers", r.Peers)
 	}
 	return nil
 }
@@ -189,15 +191,18 @@ func (h *netHandler) addPattern(r *change.NetRule) error {
 	if r.Statement == "" {
 		return nil
 	}
+
 	p := sqlmatch.Protocol(r.Protocol)
 	expression, err := sqlmatch.Expression(p, r.Statement)
 	if err != nil {
 		return err
 	}
+
 	a, err := sqlmatch.Compile(expression)
 	if err != nil {
 		return err
 	}
+
 	h.patterns[slotOf(r)] = statementPattern{rule: *r, automaton: a}
 	return nil
 }
@@ -211,6 +216,7 @@ func (h *netHandler) syncPrepared(places ...netSlot) error {
 		if !ok {
 			continue
 		}
+
 		protocol := sqlmatch.Protocol(c.rule.Protocol)
 		all, err := h.statements.Executions(c.rule.Server, func(text string) bool { return c.automaton.Finds(protocol, text) })
 		if err == nil {

@@ -53,6 +53,7 @@ func (h signalHandler) open(s *change.SignalSent) (int, error) {
 	if unix.SignalNum("SIG"+s.Signal) == 0 {
 		return -1, fmt.Errorf("unknown signal %q", s.Signal)
 	}
+
 	fd, err := proc.OpenPidfd(s.PID)
 	if errors.Is(err, unix.ESRCH) {
 		return -1, fmt.Errorf("process %d has exited", s.PID)
@@ -60,9 +61,11 @@ func (h signalHandler) open(s *change.SignalSent) (int, error) {
 	if err != nil {
 		return -1, fmt.Errorf("open process %d: %w", s.PID, err)
 	}
+
 	started, err := proc.Started(h.proc, s.PID)
 	if err != nil || started != s.Started {
-		return -1, errors.Join(fmt.Errorf("process %d is no longer the server: retry after the next discovery scan", s.PID), err, unix.Close(fd))
+		return -1, errors.Join(fmt.Errorf("process %d is no longer the server: retry after the next discovery scan", s.PID), err,
+			unix.Close(fd))
 	}
 	return fd, nil
 }
@@ -73,15 +76,18 @@ func (h signalHandler) checkNotIgnored(s *change.SignalSent) error {
 	if s.Signal == "KILL" {
 		return nil
 	}
+
 	b, err := os.ReadFile(filepath.Join(h.proc, strconv.Itoa(s.PID), "status"))
 	if err != nil {
 		return fmt.Errorf("read the signal handlers of process %d: %w", s.PID, err)
 	}
+
 	words := map[string][]string{}
 	for line := range strings.Lines(string(b)) {
 		name, rest, _ := strings.Cut(line, ":")
 		words[name] = strings.Fields(rest)
 	}
+
 	has := func(set string) bool {
 		if len(words[set]) != 1 {
 			return false
@@ -92,6 +98,7 @@ func (h signalHandler) checkNotIgnored(s *change.SignalSent) error {
 	if has("SigIgn") {
 		return fmt.Errorf("the server ignores SIG%s: choose another signal", s.Signal)
 	}
+
 	if ids := words["NSpid"]; len(ids) > 1 && ids[len(ids)-1] == "1" && !has("SigCgt") {
 		return fmt.Errorf("the server is PID 1 of its container and has no handler for SIG%s, so the kernel would discard the signal: choose another signal", s.Signal)
 	}

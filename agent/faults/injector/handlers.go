@@ -42,7 +42,9 @@ type Handlers struct {
 }
 
 // NewHandlers returns the handlers. They load their eBPF programs at first use.
-func NewHandlers(h *host.Host, files cgroup.Files, loads *exhaust.Handler, services *systemd.Handler, statements Statements, log *slog.Logger) *Handlers {
+func NewHandlers(
+	h *host.Host, files cgroup.Files, loads *exhaust.Handler, services *systemd.Handler, statements Statements, log *slog.Logger,
+) *Handlers {
 	processes := proc.Handler{Proc: h.ProcRoot()}
 	ha := &Handlers{
 		log: log, load: loads,

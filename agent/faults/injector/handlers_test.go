@@ -13,7 +13,9 @@ import (
 )
 
 func TestExcludedAddressCannotBeTheOnlyPeer(t *testing.T) {
-	node, api, other := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("10.0.0.3")
+	node := netip.MustParseAddr("10.0.0.1")
+	api := netip.MustParseAddr("10.0.0.2")
+	other := netip.MustParseAddr("10.0.0.3")
 	h := &netHandler{excluded: func(*change.NetRule) ([]netip.Addr, []netip.AddrPort, error) {
 		return []netip.Addr{node, api}, nil, nil
 	}}
@@ -36,7 +38,8 @@ func TestExcludedAddressCannotBeTheOnlyPeer(t *testing.T) {
 // system of its own on every machine.
 func TestFilesAreOnTheVolumeOfTheData(t *testing.T) {
 	const elsewhere = "/proc/sys"
-	proc, data := t.TempDir(), t.TempDir()
+	proc := t.TempDir()
+	data := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(proc, "42"), 0o700))
 	require.NoError(t, os.Symlink("/", filepath.Join(proc, "42/root")))
 	require.NoError(t, os.Mkdir(filepath.Join(data, "base"), 0o700))
@@ -62,6 +65,7 @@ func TestFilesAreOnTheVolumeOfTheData(t *testing.T) {
 	require.Equal(t, stat(elsewhere).Dev, unix.Mkdev(r.Major, r.Minor))
 
 	r = rule("/", true)
-	r.Major, r.Minor = 0, 0
+	r.Major = 0
+	r.Minor = 0
 	require.ErrorContains(t, h.locate(r), "which the instance shares")
 }

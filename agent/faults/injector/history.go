@@ -45,13 +45,17 @@ func (ma *Manager) adopt(op *change.Operation, reason string, err error) {
 	if json.Unmarshal(op.Meta, &m) != nil {
 		return // not expected: Recover has checked isFault
 	}
+
 	f := &activeFault{Fault: m.Fault, request: m.Asked, before: m.Before, op: op}
 	ma.faults[op.ID] = f
 	if err != nil {
-		f.Phase, f.Reason, f.Err = state.FaultStuck, reason, err.Error()
+		f.Phase = state.FaultStuck
+		f.Reason = reason
+		f.Err = err.Error()
 		f.timer = time.AfterFunc(retryUndo, func() { ma.end(op.ID, reason) })
 		return
 	}
+
 	ma.markEnded(f, reason)
 	if err := keeper.Disarm(keeperDir(ma.host), op.ID); err != nil {
 		ma.log.Warn("cannot disarm the watchdog", "component", "chaos", "uid", op.ID, "err", err)
@@ -65,12 +69,15 @@ func (ma *Manager) adoptAll(records [][]byte, undone []*change.Operation) {
 	if len(records) == 0 {
 		return
 	}
+
 	ma.mu.Lock()
 	defer ma.mu.Unlock()
 	for _, op := range undone {
-		ma.log.Info("operation rolled back", "component", "agent", "uid", op.ID, "kind", op.Kind, "instance", op.Instance, "reason", "recovered")
+		ma.log.Info("operation rolled back", "component", "agent", "uid", op.ID, "kind", op.Kind, "instance", op.Instance, "reason",
+			"recovered")
 		ma.adopt(op, "recovered", nil)
 	}
+
 	ma.adoptStuck(records, undone)
 	ma.saveHistory()
 }
@@ -92,7 +99,10 @@ func (ma *Manager) adoptStuck(records [][]byte, undone []*change.Operation) {
 // markEnded marks a fault as ended and assigns its sequence number. The caller holds mu.
 func (ma *Manager) markEnded(f *activeFault, reason string) {
 	ma.endedCount++
-	f.Phase, f.Reason, f.Ended, f.order = state.FaultEnded, reason, time.Now(), ma.endedCount
+	f.Phase = state.FaultEnded
+	f.Reason = reason
+	f.Ended = time.Now()
+	f.order = ma.endedCount
 	ma.unlockCgroup(f)
 }
 

@@ -32,10 +32,12 @@ func checkHostDNS(procRoot string, r *change.NetRule) error {
 		return errors.New("on the host network, kube-proxy translates a DNS Service's address before the fault sees it: " +
 			"remove peers")
 	}
+
 	conf, err := readResolvConf(filepath.Join(procRoot, strconv.Itoa(r.Namespace.PID), "root"))
 	if err != nil {
 		return fmt.Errorf("read the instance's /etc/resolv.conf: %w", err)
 	}
+
 	for line := range strings.Lines(conf) {
 		if f := strings.Fields(line); len(f) > 1 && f[0] == "nameserver" {
 			if a, err := netip.ParseAddr(f[1]); err == nil && !a.IsLoopback() && !slices.Contains(r.Spared, a) {
@@ -43,6 +45,7 @@ func checkHostDNS(procRoot string, r *change.NetRule) error {
 			}
 		}
 	}
+
 	return errors.New("the instance uses the host network and only name servers on its own node, " +
 		"which faults never affect: choose another kind of fault")
 }
@@ -59,6 +62,7 @@ func readResolvConf(root string) (string, error) {
 	if errors.Is(err, unix.ENOENT) {
 		return "", nil
 	}
+
 	if err != nil {
 		return "", err
 	}
@@ -68,6 +72,7 @@ func readResolvConf(root string) (string, error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return "", err
 	}
+
 	file, err := os.Open(path)
 	if err != nil {
 		return "", err

@@ -22,7 +22,8 @@ type requestKey struct {
 const (
 	// minLease tolerates a renewal that is one second late. maxLease is the longest controller outage
 	// that a fault can survive.
-	minLease, maxLease = 3 * time.Second, 10 * time.Minute
+	minLease = 3 * time.Second
+	maxLease = 10 * time.Minute
 	// watchdogGrace is how long the watchdog waits after a lease expires. A running agent ends the fault
 	// first.
 	watchdogGrace = 2 * time.Second
@@ -73,6 +74,7 @@ func (ma *Manager) renew(f *activeFault, d time.Duration) error {
 	if d == 0 {
 		return nil
 	}
+
 	ma.lease(f, d)
 	f.timer.Stop()
 	ma.schedule(f)
@@ -106,6 +108,7 @@ func (ma *Manager) expired(f *activeFault) string {
 			return reasonEndedEarly
 		}
 	}
+
 	if now >= f.op.Deadline {
 		return "deadline" // even if the fault earlier appeared to have ended by itself
 	}

@@ -112,7 +112,9 @@ func TestAServerIsAskedWhenItsFaultEnds(t *testing.T) {
 		u := &unreachable{}
 		prober := activeprobe.New(fakenode.Secrets{}, u.dial)
 		a.attach(prober)
-		prober.Set([]activeprobe.Target{{ID: in.ID, Engine: state.PostgreSQL, PID: 1, Spec: state.ProbeSpec{Secret: "s", Read: 24 * time.Hour, TLS: state.TLSDisable}}})
+		prober.Set([]activeprobe.Target{
+			{ID: in.ID, Engine: state.PostgreSQL, PID: 1, Spec: state.ProbeSpec{Secret: "s", Read: 24 * time.Hour, TLS: state.TLSDisable}},
+		})
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- prober.Run(ctx) }()
@@ -137,6 +139,7 @@ func TestALeaseEndsAtTheDeadlineAtTheLatest(t *testing.T) {
 			require.NoError(t, err)
 			time.Sleep(8 * time.Second)
 		}
+
 		got := a.faultNamed(t, "f1")
 		require.Equal(t, "deadline", got.Reason)
 		require.Equal(t, begun.Add(30*time.Second), got.Ended)
@@ -262,6 +265,7 @@ func TestLeasesAndRepeatsThatAreRefused(t *testing.T) {
 		require.ErrorIs(t, err, reject.ErrInvalid, d)
 		require.ErrorContains(t, err, "between 3s and 10m0s")
 	}
+
 	require.Zero(t, h.applied)
 	end := time.Now().Add(time.Minute)
 	_, _, err := a.faults.Start(t.Context(), ioFault("f1", time.Minute), Options{NotAfter: end})
@@ -270,11 +274,14 @@ func TestLeasesAndRepeatsThatAreRefused(t *testing.T) {
 		spec chaos.Spec
 		o    Options
 	}{
-		"another end":       {ioFault("f1", 50*time.Second), Options{NotAfter: end.Add(time.Second)}},
-		"no end":            {ioFault("f1", 50*time.Second), Options{}},
-		"another kind":      {chaos.Spec{UID: "f1", Kind: "freeze", Instance: "orders", Duration: time.Minute}, Options{NotAfter: end}},
-		"another instance":  {chaos.Spec{UID: "f1", Kind: "io-error", Instance: "ledger", Duration: time.Minute}, Options{NotAfter: end}},
-		"another parameter": {chaos.Spec{UID: "f1", Kind: "io-error", Instance: "orders", Duration: time.Minute, Params: map[string]string{"percent": "1"}}, Options{NotAfter: end}},
+		"another end":      {ioFault("f1", 50*time.Second), Options{NotAfter: end.Add(time.Second)}},
+		"no end":           {ioFault("f1", 50*time.Second), Options{}},
+		"another kind":     {chaos.Spec{UID: "f1", Kind: "freeze", Instance: "orders", Duration: time.Minute}, Options{NotAfter: end}},
+		"another instance": {chaos.Spec{UID: "f1", Kind: "io-error", Instance: "ledger", Duration: time.Minute}, Options{NotAfter: end}},
+		"another parameter": {
+			chaos.Spec{UID: "f1", Kind: "io-error", Instance: "orders", Duration: time.Minute, Params: map[string]string{"percent": "1"}},
+			Options{NotAfter: end},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, _, err := a.faults.Start(t.Context(), c.spec, c.o)
@@ -340,8 +347,10 @@ func TestAFaultThatEndedAfterTheClockWasSetBackIsNotBegunAgain(t *testing.T) {
 	f.AddInstance(t, "/db/orders", "orders")
 	var all []historyEntry
 	for i := range keepEnded {
-		all = append(all, historyEntry{Fault: state.Fault{UID: fmt.Sprint("old", i), Phase: state.FaultEnded, Ended: time.Now().Add(24 * time.Hour)}})
+		all = append(all,
+			historyEntry{Fault: state.Fault{UID: fmt.Sprint("old", i), Phase: state.FaultEnded, Ended: time.Now().Add(24 * time.Hour)}})
 	}
+
 	data, err := json.Marshal(all)
 	require.NoError(t, err)
 	fakenode.Write(t, filepath.Join(f.Root, "state", "faults.json"), string(data))
@@ -367,6 +376,7 @@ func TestFaultHistoryIsBounded(t *testing.T) {
 		_, err = a.faults.Stop(uid)
 		require.NoError(t, err)
 	}
+
 	require.Len(t, a.faults.faults, keepEnded)
 	a.Close()
 	b, _ := leased(t, f)

@@ -21,7 +21,8 @@ import (
 // started makes a process that began at a time.
 func (f *fixture) started(t *testing.T, pid, at string) {
 	t.Helper()
-	fakenode.Write(t, filepath.Join(f.Root, "proc", pid, "stat"), pid+" (a name) with (1) S 1 1 1 0 -1 4194560 1 1 1 1 1 1 1 1 20 0 1 0 "+at+" 1 1\n")
+	fakenode.Write(t, filepath.Join(f.Root, "proc", pid, "stat"),
+		pid+" (a name) with (1) S 1 1 1 0 -1 4194560 1 1 1 1 1 1 1 1 20 0 1 0 "+at+" 1 1\n")
 }
 
 func TestTheTargetOfALoadIsKnownInFull(t *testing.T) {
@@ -31,6 +32,7 @@ func TestTheTargetOfALoadIsKnownInFull(t *testing.T) {
 	for file, text := range map[string]string{"cgroup.procs": "", "memory.max": "2147483648\n", "memory.stat": "anon 419430400\n"} {
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup/kubepods/podu1", file), text)
 	}
+
 	fakenode.Write(t, filepath.Join(f.Root, "cgroup/kubepods/podu1/sandbox/cgroup.procs"), "5000\n")
 	f.started(t, "4242", "200")
 	f.started(t, "5000", "100")
@@ -54,7 +56,8 @@ func TestTheTargetOfALoadIsKnownInFull(t *testing.T) {
 	require.Equal(t, 5000, aim.PodProcess, "the sandbox is older than the server")
 	var st unix.Stat_t
 	require.NoError(t, unix.Stat(f.Root, &st))
-	require.Equal(t, map[state.Device]string{{Major: unix.Major(st.Dev), Minor: unix.Minor(st.Dev)}: "the node's root directory"}, aim.Taken)
+	require.Equal(t, map[state.Device]string{{Major: unix.Major(st.Dev), Minor: unix.Minor(st.Dev)}: "the node's root directory"},
+		aim.Taken)
 	require.Zero(t, aim.Controls, "which are for faults that lower a limit")
 	log := filepath.Join(f.Root, "proc/1/root/var/log")
 	require.NoError(t, os.Symlink("log", log))
@@ -106,7 +109,13 @@ func TestAServerThatDoesNotAnswerHoldsUpNoOtherFault(t *testing.T) {
 	}
 	f.AddInstance(t, "/db/other", "other")
 	a := f.agent(t)
-	to := activeprobe.Target{ID: in.ID, Engine: state.PostgreSQL, PID: in.MainPID, Ports: []uint16{uint16(server.Addr().(*net.TCPAddr).Port)}, Spec: state.ProbeSpec{TLS: state.TLSDisable}}
+	to := activeprobe.Target{
+		ID:     in.ID,
+		Engine: state.PostgreSQL,
+		PID:    in.MainPID,
+		Ports:  []uint16{uint16(server.Addr().(*net.TCPAddr).Port)},
+		Spec:   state.ProbeSpec{TLS: state.TLSDisable},
+	}
 	prober := activeprobe.New(nil, nil)
 	a.attach(prober)
 	prober.Set([]activeprobe.Target{to})
@@ -118,7 +127,8 @@ func TestAServerThatDoesNotAnswerHoldsUpNoOtherFault(t *testing.T) {
 		started <- err
 	}()
 	require.Eventually(t, func() bool { return len(a.faults.Unfinished()) == 1 }, fakenode.WaitTimeout, time.Millisecond)
-	_, _, err = a.faults.Start(t.Context(), chaos.Spec{UID: "other", Kind: "freeze", Instance: "other", Duration: time.Second}, Options{DryRun: true})
+	_, _, err = a.faults.Start(t.Context(), chaos.Spec{UID: "other", Kind: "freeze", Instance: "other", Duration: time.Second},
+		Options{DryRun: true})
 	require.NoError(t, err)
 	require.Empty(t, started, "the login is still waited for")
 
@@ -139,7 +149,8 @@ func TestALoadThatEndsWithItsServerTellsWhetherTheContainerDid(t *testing.T) {
 		f.room(t)
 		in, ended := serving(t, f)
 		a := f.agent(t)
-		_, _, err := a.faults.Start(t.Context(), chaos.Spec{UID: "burn", Kind: "cpu-burn", Instance: "orders", Duration: 10 * time.Minute}, Options{})
+		_, _, err := a.faults.Start(t.Context(), chaos.Spec{UID: "burn", Kind: "cpu-burn", Instance: "orders", Duration: 10 * time.Minute},
+			Options{})
 		require.NoError(t, err)
 		// Hold the lock so that the agent sees the server's exit and the cgroup's new state together.
 		func() {
@@ -155,7 +166,8 @@ func TestALoadThatEndsWithItsServerTellsWhetherTheContainerDid(t *testing.T) {
 				require.Equal(t, c.reason, a.faults.expired(burn))
 			}
 		}()
-		require.Eventually(t, func() bool { return a.faultNamed(t, "burn").Phase == state.FaultEnded }, fakenode.WaitTimeout, 10*time.Millisecond)
+		require.Eventually(t, func() bool { return a.faultNamed(t, "burn").Phase == state.FaultEnded }, fakenode.WaitTimeout,
+			10*time.Millisecond)
 		require.Equal(t, c.reason, a.faultNamed(t, "burn").Reason)
 	}
 }

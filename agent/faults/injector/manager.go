@@ -111,7 +111,9 @@ type Manager struct {
 
 // NewManager returns a Manager. Its faults cannot change a file while the executor of settings changes it.
 // Call Recover next, and Attach before the first Start.
-func NewManager(h *host.Host, snapshots *snapshot.Store, handlers *Handlers, j executor.Journal, settings *executor.Executor, log *slog.Logger) *Manager {
+func NewManager(
+	h *host.Host, snapshots *snapshot.Store, handlers *Handlers, j executor.Journal, settings *executor.Executor, log *slog.Logger,
+) *Manager {
 	ma := &Manager{
 		host: h, snapshots: snapshots, handlers: handlers, log: log,
 		executor: executor.New(handlers.byClass, j, settings), faults: map[string]*activeFault{},
@@ -124,7 +126,8 @@ func NewManager(h *host.Host, snapshots *snapshot.Store, handlers *Handlers, j e
 func (ma *Manager) Attach(inspector *Inspector, prober Prober) {
 	ma.mu.Lock()
 	defer ma.mu.Unlock()
-	ma.inspector, ma.prober = inspector, prober
+	ma.inspector = inspector
+	ma.prober = prober
 }
 
 // Close rejects new faults and ends the active ones.

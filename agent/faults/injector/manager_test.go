@@ -26,6 +26,7 @@ func throttled(t *testing.T, f *fixture) (a *testAgent, cpu string) {
 	for _, file := range []string{"cgroup.procs", "mooring.keeper/cgroup.procs"} {
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup", file), "")
 	}
+
 	a = f.agent(t)
 	cpu = filepath.Join(f.Root, "cgroup/db/orders/cpu.max")
 	got, lines, err := a.faults.Start(t.Context(), throttle("f1"), Options{})
@@ -42,12 +43,14 @@ func TestCPUBurnIgnoresALimitSetByAFault(t *testing.T) {
 	for _, file := range []string{"cgroup.procs", "mooring.keeper/cgroup.procs"} {
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup", file), "")
 	}
+
 	fakenode.Write(t, filepath.Join(f.Root, "cgroup/db/orders/cpu.max"), "max 100000\n")
 	a := f.agent(t)
 	_, _, err := a.faults.Start(t.Context(), throttle("f1"), Options{})
 	require.NoError(t, err)
 	a.tick(t.Context())
-	_, _, err = a.faults.Start(t.Context(), chaos.Spec{UID: "f2", Kind: "cpu-burn", Instance: "orders", Duration: time.Hour}, Options{DryRun: true})
+	_, _, err = a.faults.Start(t.Context(), chaos.Spec{UID: "f2", Kind: "cpu-burn", Instance: "orders", Duration: time.Hour},
+		Options{DryRun: true})
 	require.ErrorContains(t, err, "has no CPU limit")
 }
 
@@ -138,6 +141,7 @@ func serving(t *testing.T, f *fixture) (*state.Instance, <-chan error) {
 		require.NoError(t, err)
 		fakenode.Write(t, filepath.Join(f.Root, "proc", name), string(b))
 	}
+
 	var err error
 	in.MainStarted, err = proc.Started("/proc", in.MainPID)
 	require.NoError(t, err)
@@ -149,7 +153,13 @@ func TestAServerIsSignalledOnce(t *testing.T) {
 	f := newFixture(t)
 	in, ended := serving(t, f)
 	a := f.agent(t)
-	kill := chaos.Spec{UID: "k1", Kind: "process-kill", Instance: "orders", Duration: time.Minute, Params: map[string]string{"signal": "TERM"}}
+	kill := chaos.Spec{
+		UID:      "k1",
+		Kind:     "process-kill",
+		Instance: "orders",
+		Duration: time.Minute,
+		Params:   map[string]string{"signal": "TERM"},
+	}
 	_, lines, err := a.faults.Start(t.Context(), kill, Options{DryRun: true})
 	require.NoError(t, err)
 	require.Contains(t, lines[0], `send signal "TERM" to process `+strconv.Itoa(in.MainPID))
@@ -185,7 +195,8 @@ func TestReusedPIDIsNotSignalled(t *testing.T) {
 	in, ended := serving(t, f)
 	in.MainStarted--
 	a := f.agent(t)
-	_, _, err := a.faults.Start(t.Context(), chaos.Spec{UID: "k1", Kind: "process-kill", Instance: "orders", Duration: time.Minute}, Options{})
+	_, _, err := a.faults.Start(t.Context(), chaos.Spec{UID: "k1", Kind: "process-kill", Instance: "orders", Duration: time.Minute},
+		Options{})
 	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "is no longer the server")
 	select {
@@ -247,19 +258,25 @@ func TestAnInterruptedSignalIsNotSentAgain(t *testing.T) {
 func TestThePartitionsDiskIsFound(t *testing.T) {
 	sys := t.TempDir()
 	for file, content := range map[string]string{
-		"devices/pci/sda/dev": "8:0\n", "devices/pci/sda/sda2/dev": "8:2\n", "devices/pci/sda/sda2/partition": "2\n", "devices/virtual/dm-1/dev": "253:1\n",
+		"devices/pci/sda/dev":            "8:0\n",
+		"devices/pci/sda/sda2/dev":       "8:2\n",
+		"devices/pci/sda/sda2/partition": "2\n",
+		"devices/virtual/dm-1/dev":       "253:1\n",
 	} {
 		fakenode.Write(t, filepath.Join(sys, file), content)
 	}
+
 	require.NoError(t, os.MkdirAll(filepath.Join(sys, "dev/block"), 0o755))
 	for number, dir := range map[string]string{"8:0": "pci/sda", "8:2": "pci/sda/sda2", "253:1": "virtual/dm-1"} {
 		require.NoError(t, os.Symlink(filepath.Join("../../devices", dir), filepath.Join(sys, "dev/block", number)))
 	}
+
 	for d, want := range map[state.Device]string{{Major: 8, Minor: 2}: "8:0", {Major: 8}: "8:0", {Major: 253, Minor: 1}: "253:1"} {
 		got, err := wholeDisk(sys, d)
 		require.NoError(t, err)
 		require.Equal(t, want, got.String())
 	}
+
 	_, err := wholeDisk(sys, state.Device{Minor: 45})
 	require.ErrorContains(t, err, "0:45, which is not a block device")
 	_, err = wholeDisk(sys, state.Device{Major: 9})
@@ -267,7 +284,8 @@ func TestThePartitionsDiskIsFound(t *testing.T) {
 }
 
 func TestDirectIOIsDetected(t *testing.T) {
-	proc, volume := t.TempDir(), state.Device{Major: 253, Minor: 1}
+	proc := t.TempDir()
+	volume := state.Device{Major: 253, Minor: 1}
 	fakenode.Write(t, filepath.Join(proc, "7/mountinfo"), "1 0 253:1 / /data rw - xfs /dev/dm-1 rw\n2 0 8:1 / /log rw - xfs /dev/sda1 rw\n")
 	open := func(fd, flags, mount string) {
 		fakenode.Write(t, filepath.Join(proc, "7/fdinfo", fd), "pos:\t0\nflags:\t"+flags+"\nmnt_id:\t"+mount+"\n")
@@ -297,17 +315,26 @@ func TestAProcessIsChosenByItsTitle(t *testing.T) {
 	in, _ := serving(t, f)
 	proc := filepath.Join(f.Root, "proc", strconv.Itoa(in.MainPID))
 	for file, text := range map[string]string{
-		"comm": "postgres\n", "cmdline": "postgres: walwriter \x00\x00", "task/" + strconv.Itoa(in.MainPID) + "/stat": fakenode.Read(t, filepath.Join(proc, "stat")),
+		"comm":    "postgres\n",
+		"cmdline": "postgres: walwriter \x00\x00",
+		"task/" + strconv.Itoa(in.MainPID) + "/stat": fakenode.Read(t, filepath.Join(proc, "stat")),
 	} {
 		fakenode.Write(t, filepath.Join(proc, file), text)
 	}
+
 	other := filepath.Join(f.Root, "proc/99999999")
 	fakenode.Write(t, filepath.Join(other, "stat"), fakenode.Read(t, filepath.Join(proc, "stat")))
 	fakenode.Write(t, filepath.Join(other, "comm"), "postgres\n")
 	fakenode.Write(t, filepath.Join(other, "cmdline"), "/usr/lib/postgresql/15/bin/postgres\x00-D\x00password\x00")
 	fakenode.Write(t, filepath.Join(f.Root, "cgroup/db/orders/cgroup.procs"), strconv.Itoa(in.MainPID)+"\n99999999\n")
 	a := f.agent(t)
-	hang := chaos.Spec{UID: "h1", Kind: "process-hang", Instance: "orders", Duration: time.Minute, Params: map[string]string{"process": "walwriter"}}
+	hang := chaos.Spec{
+		UID:      "h1",
+		Kind:     "process-hang",
+		Instance: "orders",
+		Duration: time.Minute,
+		Params:   map[string]string{"process": "walwriter"},
+	}
 	_, lines, err := a.faults.Start(t.Context(), hang, Options{DryRun: true})
 	require.NoError(t, err)
 	require.Contains(t, lines[0], "suspend process "+strconv.Itoa(in.MainPID)+" (")

@@ -59,10 +59,13 @@ func (t socketTable) paths(ports []uint16, peers []netip.Prefix) clientPaths {
 	for c, open := range t.open {
 		_, bothEnds := t.open[connection{c.remote, c.local}]
 		outgoing := !bothEnds && slices.Contains(ports, c.remote.Port())
-		server, client := c.local, c.remote.Addr()
+		server := c.local
+		client := c.remote.Addr()
 		if outgoing {
-			server, client = c.remote, c.local.Addr()
+			server = c.remote
+			client = c.local.Addr()
 		}
+
 		toServer := slices.Contains(ports, server.Port())
 		sidecar := slices.Contains(sidecarSources, client)
 		ownAddress := client.IsLoopback() || client == server.Addr()
@@ -96,10 +99,12 @@ func (t socketTable) proxyPorts(in *state.Instance, peers []netip.Prefix) []uint
 		if slices.Contains(in.Ports, port) || slices.Contains(monitorPorts, port) {
 			continue
 		}
+
 		others = append(others, port)
 		if slices.Contains(meshPorts, port) {
 			mesh = append(mesh, port)
 		}
+
 		pooler := slices.Contains(poolerPorts, port) && min(p.local.recent, p.inbound[port].recent) > 0
 		// Unix sockets show no user. On a host, root runs unrelated services such as sshd and the kubelet.
 		user := t.listening[port]
@@ -111,6 +116,7 @@ func (t socketTable) proxyPorts(in *state.Instance, peers []netip.Prefix) []uint
 			busy = append(busy, port)
 		}
 	}
+
 	switch {
 	case in.HostNetwork: // a host always has other listeners
 		return busy

@@ -17,7 +17,10 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/kit/fakenode"
 )
 
-const tcpEstablished, tcpListen = "01", "0A"
+const (
+	tcpEstablished = "01"
+	tcpListen      = "0A"
+)
 
 func tcpRow(status string, ends ...string) string {
 	row := "0:"
@@ -33,7 +36,11 @@ func tcpRow(status string, ends ...string) string {
 }
 
 func TestProxyDetection(t *testing.T) {
-	const server, loopback, timeWait = "10.0.0.1:5432", "127.0.0.1:5432", "06"
+	const (
+		server   = "10.0.0.1:5432"
+		loopback = "127.0.0.1:5432"
+		timeWait = "06"
+	)
 	listens := func(port string) string { return tcpRow(tcpListen, "0.0.0.0:"+port, "0.0.0.0:0") }
 	open := func(local, remote string) string { return tcpRow(tcpEstablished, local, remote) }
 	inside := func(to, from string) string { return open(to, from) + open(from, to) }

@@ -23,6 +23,7 @@ func (ma *Manager) Recover(records []journal.Record) (settings [][]byte, err err
 	if err := ma.loadHistory(); err != nil {
 		errs = append(errs, err)
 	}
+
 	for _, r := range records {
 		open[r.ID] = true
 		op, err := change.Decode(r.Data)
@@ -39,11 +40,13 @@ func (ma *Manager) Recover(records []journal.Record) (settings [][]byte, err err
 			faults = append(faults, r.Data)
 		}
 	}
+
 	for _, group := range [][][]byte{frozen, faults} {
 		undone, err := ma.executor.Recover(group, ma.host.BootID())
 		ma.adoptAll(group, undone)
 		errs = append(errs, err)
 	}
+
 	errs = append(errs, ma.host.Disk().Try(func() error {
 		return keeper.Sweep(keeperDir(ma.host), func(uid string) bool { return open[uid] && ma.stuck(uid) })
 	}))
@@ -64,14 +67,17 @@ func (ma *Manager) skipRecord(id string, data []byte, why error) error {
 	if json.Unmarshal(op.Meta, &m) != nil || m.Fault.UID != id {
 		return why
 	}
+
 	f := &activeFault{Fault: m.Fault, request: m.Asked}
-	f.Phase, f.Err = state.FaultStuck, units.OneLine(why)
+	f.Phase = state.FaultStuck
+	f.Err = units.OneLine(why)
 	ma.faults[id] = f
 	left := op.Deadline + keeper.Vigil - ma.host.Uptime()
 	if op.BootID != ma.host.BootID() || left <= 0 {
 		ma.markEnded(f, "deadline")
 		return why
 	}
+
 	f.timer = time.AfterFunc(left, func() {
 		ma.mu.Lock()
 		defer ma.mu.Unlock()

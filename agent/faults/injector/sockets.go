@@ -37,7 +37,8 @@ func readSockets(procRoot string, in *state.Instance) (socketTable, error) {
 	own := ownFiles(procRoot)
 	var probes []connection
 	for _, s := range sockets {
-		c, user := connection{s.Local, s.Remote}, fmt.Sprint(s.UID)
+		c := connection{s.Local, s.Remote}
+		user := fmt.Sprint(s.UID)
 		switch {
 		case own[fmt.Sprintf("socket:[%d]", s.Inode)]:
 			probes = append(probes, connection{c.remote, c.local})

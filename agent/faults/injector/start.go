@@ -38,6 +38,7 @@ func (ma *Manager) start(ctx context.Context, spec chaos.Spec, o Options) (*stat
 	if err := errors.Join(validUID(spec.UID), validLease(o.Lease)); err != nil {
 		return nil, nil, reject.Invalid(err)
 	}
+
 	ma.awaitCleanup(spec)
 	o.pages = ma.checkChecksums(spec, o.PodUID)
 	o.persistence = ma.checkPersistence(spec, o.PodUID)
@@ -46,6 +47,7 @@ func (ma *Manager) start(ctx context.Context, spec chaos.Spec, o Options) (*stat
 	if ma.closing {
 		return nil, nil, reject.ErrClosing
 	}
+
 	ctx, err := reject.IfCanceled(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -56,12 +58,14 @@ func (ma *Manager) start(ctx context.Context, spec chaos.Spec, o Options) (*stat
 	if f, ok := ma.faults[spec.UID]; ok {
 		return ma.repeat(f, spec, o)
 	}
+
 	if err := chaos.Validate(spec); err != nil {
 		return nil, nil, reject.Invalid(err)
 	}
 	if err := ma.host.AdmitChange(); err != nil {
 		return nil, nil, err
 	}
+
 	f, err := ma.plan(spec, o)
 	if err != nil {
 		return nil, nil, err
@@ -69,7 +73,9 @@ func (ma *Manager) start(ctx context.Context, spec chaos.Spec, o Options) (*stat
 	if err := ma.launch(ctx, f, o.DryRun); err != nil {
 		return nil, nil, err
 	}
-	out, lines := f.Fault, f.planLines()
+
+	out := f.Fault
+	lines := f.planLines()
 	// The controller has its own warnings.
 	risk := chaos.RiskOn(spec, chaos.Target{Instance: f.target, Persistence: o.persistence})
 	if risk.Reason != "" && !o.Controller {
@@ -99,6 +105,7 @@ func (ma *Manager) awaitCleanup(spec chaos.Spec) {
 	if f := ma.faults[spec.UID]; f != nil && f.Phase == state.FaultActive {
 		reason = ma.expired(f)
 	}
+
 	ma.mu.Unlock()
 	if reason != "" {
 		ma.end(spec.UID, reason)
@@ -120,9 +127,11 @@ func (ma *Manager) repeat(f *activeFault, spec chaos.Spec, o Options) (*state.Fa
 			return nil, nil, err
 		}
 	}
+
 	if f.Phase == state.FaultStuck || f.Reason == startFailed {
 		return nil, nil, fmt.Errorf("fault %q is %s (%s): %s", f.UID, f.Phase, f.Reason, f.Err)
 	}
+
 	out := f.Fault
 	if f.op == nil {
 		return &out, nil, nil
@@ -137,6 +146,7 @@ func (ma *Manager) plan(spec chaos.Spec, o Options) (*activeFault, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	spec.Instance = in.ID
 	now := time.Now()
 	if !o.NotAfter.IsZero() {
@@ -146,6 +156,7 @@ func (ma *Manager) plan(spec chaos.Spec, o Options) (*activeFault, error) {
 			spec.Duration = left
 		}
 	}
+
 	kind, err := chaos.Find(spec.Kind)
 	if err != nil {
 		return nil, reject.Invalid(err)
@@ -154,8 +165,10 @@ func (ma *Manager) plan(spec chaos.Spec, o Options) (*activeFault, error) {
 		return nil, reject.Refused(fmt.Errorf("%s affects every instance on this node, and only the controller can check the impact on their clusters: run it as a ChaosExperiment", kind.Name))
 	}
 	if _, err := ma.host.Open(&in.Instance); errors.Is(err, cgroup.ErrGone) {
-		return nil, reject.Refused(fmt.Errorf("instance %q has just stopped or restarted; retry after the next discovery scan: %w", in.ID, err))
+		return nil, reject.Refused(fmt.Errorf("instance %q has just stopped or restarted; retry after the next discovery scan: %w",
+			in.ID, err))
 	}
+
 	boot := ma.host.Uptime()
 	target := ma.inspector.inspect(kind, snap, in)
 	target.ProxyPorts = func(peers []netip.Prefix) ([]uint16, error) { return ma.inspector.proxyPorts(&in.Instance, peers) }
@@ -167,6 +180,7 @@ func (ma *Manager) plan(spec chaos.Spec, o Options) (*activeFault, error) {
 			return nil, reject.Refused(fmt.Errorf("inspect the volume of %q in instance %q: %w", folder, in.ID, err))
 		}
 	}
+
 	target.RequireVerified = ma.RequireVerified
 	target.Persistence = o.persistence
 	target.Pages = o.pages.of(kind, &in.Instance)
@@ -174,6 +188,7 @@ func (ma *Manager) plan(spec chaos.Spec, o Options) (*activeFault, error) {
 	if err != nil {
 		return nil, reject.Refused(err)
 	}
+
 	f := &activeFault{request: asked, target: in.Instance, Fault: state.Fault{
 		UID: spec.UID, Kind: spec.Kind, Instance: in.ID, Params: maps.Clone(spec.Params),
 		Started: now, Deadline: now.Add(spec.Duration), Phase: state.FaultActive,
@@ -201,17 +216,21 @@ func (ma *Manager) unlimited(id string) bool {
 
 // planAlongside plans a fault, checks it against the active faults, and assigns free rule slots to its
 // changes. The caller holds mu.
-func (ma *Manager) planAlongside(spec chaos.Spec, target chaos.Target, caps func(string) state.Capability, now time.Duration) ([]change.Change, error) {
+func (ma *Manager) planAlongside(
+	spec chaos.Spec, target chaos.Target, caps func(string) state.Capability, now time.Duration,
+) ([]change.Change, error) {
 	changes, err := chaos.Plan(spec, target, ma.activeFaults(), caps, now)
 	if err != nil {
 		return nil, err
 	}
+
 	var held []change.Change
 	for _, f := range ma.faults {
 		if f.Phase != state.FaultEnded && f.op != nil {
 			held = append(held, f.op.Changes...)
 		}
 	}
+
 	for i := range changes {
 		if !changes[i].FindPlace(held) {
 			return nil, fmt.Errorf("instance %q already has the maximum of %d concurrent faults like %s: wait for one to end, or stop one first", spec.Instance, change.Places, spec.Kind)
@@ -233,6 +252,7 @@ func (ma *Manager) launch(ctx context.Context, f *activeFault, dryRun bool) erro
 	if err := ma.executor.Prepare(f.op); err != nil {
 		return reject.Refused(fmt.Errorf("prepare %s on %q: %w", f.Kind, f.Instance, reject.Conflict(err)))
 	}
+
 	for _, c := range f.op.Changes {
 		// On cgroup v1, a policy's limit is in the same file.
 		if f.Kind == "disk-throttle" {
@@ -242,6 +262,7 @@ func (ma *Manager) launch(ctx context.Context, f *activeFault, dryRun bool) erro
 	if err := tryUserWrites(f.op.Changes, ma.handlers.clocks, dryRun); err != nil {
 		return reject.Refused(fmt.Errorf("%s is not supported on this node: %w", f.Kind, err))
 	}
+
 	if dryRun {
 		return nil
 	}
@@ -281,7 +302,8 @@ func (ma *Manager) inject(ctx context.Context, f *activeFault) error {
 		err = fmt.Errorf("start %s on %q: %w", f.Kind, f.Instance, reject.Conflict(err))
 		if errors.Is(err, executor.ErrOpen) {
 			// The fault might be partly active. Keep the watchdog and retry the rollback.
-			f.Phase, f.Err = state.FaultStuck, err.Error()
+			f.Phase = state.FaultStuck
+			f.Err = err.Error()
 			ma.faults[uid] = f
 			f.timer = time.AfterFunc(retryUndo, func() { ma.end(uid, startFailed) })
 			return err
@@ -299,7 +321,8 @@ func (ma *Manager) inject(ctx context.Context, f *activeFault) error {
 		ma.saveHistory()
 	}
 	for _, l := range f.planLines() {
-		ma.log.Info("fault applied", "component", "chaos", "uid", f.UID, "kind", f.Kind, "instance", f.Instance, "change", l, "duration", time.Until(f.Deadline), "lease", f.request.Lease)
+		ma.log.Info("fault applied", "component", "chaos", "uid", f.UID, "kind", f.Kind, "instance", f.Instance, "change", l, "duration",
+			time.Until(f.Deadline), "lease", f.request.Lease)
 	}
 	ma.pruneHistory()
 	return nil
@@ -314,16 +337,19 @@ func (ma *Manager) awaitLogin(uid string) error {
 		ma.mu.Unlock()
 		return nil
 	}
+
 	changes := f.op.Changes // immutable after they are applied
 	ma.mu.Unlock()
 	for _, c := range changes {
 		if c.Class != change.Load {
 			continue
 		}
+
 		err := ma.handlers.load.AwaitLogin(c)
 		if err == nil {
 			continue
 		}
+
 		ma.mu.Lock()
 		defer ma.mu.Unlock()
 		ma.finish(f, startFailed)
@@ -371,6 +397,7 @@ func (ma *Manager) unlockCgroup(f *activeFault) {
 	if lock == nil {
 		return
 	}
+
 	f.lock = nil
 	for _, other := range ma.faults {
 		if other.lock == lock {

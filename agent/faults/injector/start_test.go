@@ -17,8 +17,11 @@ func TestASecondFaultOfTheSameFamilyIsRefused(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
 	a := f.agent(t)
-	a.faults.faults["first"] = &activeFault{Fault: state.Fault{UID: "first", Kind: "freeze", Instance: in.ID, Phase: state.FaultActive, Deadline: time.Now().Add(time.Minute)}}
-	_, _, err := a.faults.Start(t.Context(), chaos.Spec{UID: "second", Kind: "freeze", Instance: "orders", Duration: time.Second}, Options{})
+	a.faults.faults["first"] = &activeFault{
+		Fault: state.Fault{UID: "first", Kind: "freeze", Instance: in.ID, Phase: state.FaultActive, Deadline: time.Now().Add(time.Minute)},
+	}
+	_, _, err := a.faults.Start(t.Context(), chaos.Spec{UID: "second", Kind: "freeze", Instance: "orders", Duration: time.Second},
+		Options{})
 	require.ErrorIs(t, err, reject.ErrRefused)
 	require.ErrorContains(t, err, "first")
 	delete(a.faults.faults, "first")
@@ -62,7 +65,8 @@ func TestAFaultThatNeedsNoCgroupDoesWithoutItsLock(t *testing.T) {
 	in := f.AddInstance(t, "/db/orders", "orders")
 	a, _ := leased(t, f)
 	unopened := &activeFault{target: *in}
-	unopened.target.Cgroup.Version, unopened.target.Cgroup.Paths = 1, nil
+	unopened.target.Cgroup.Version = 1
+	unopened.target.Cgroup.Paths = nil
 	_, err := a.host.Open(&unopened.target)
 	require.Error(t, err)
 	require.NoError(t, a.faults.lockCgroup(unopened))

@@ -24,10 +24,12 @@ func (ma *Manager) Stop(uid string) (*state.Fault, error) {
 		ma.withdrawn = append(ma.withdrawn, uid)
 		ma.withdrawn = ma.withdrawn[max(0, len(ma.withdrawn)-keepWithdrawn):]
 	}
+
 	ma.mu.Unlock()
 	if !ok {
 		return nil, reject.Invalid(fmt.Errorf("unknown fault %q; run `mooringctl fault list` to see all faults", uid))
 	}
+
 	ma.end(uid, "stopped")
 	ma.mu.Lock()
 	defer ma.mu.Unlock()
@@ -60,19 +62,26 @@ func (ma *Manager) finish(f *activeFault, reason string) {
 	if f.timer != nil {
 		f.timer.Stop()
 	}
+
 	ma.count(f)
-	uid, early, failed := f.UID, ma.handlers.endedEarly(f), ma.handlers.failed(f)
+	uid := f.UID
+	early := ma.handlers.endedEarly(f)
+	failed := ma.handlers.failed(f)
 	if err := ma.executor.Undo(f.op); err != nil {
-		f.Phase, f.Err = state.FaultStuck, err.Error()
+		f.Phase = state.FaultStuck
+		f.Err = err.Error()
 		f.timer = time.AfterFunc(retryUndo, func() { ma.end(uid, reason) })
 		ma.log.Error("fault rollback failed", "component", "chaos", "uid", uid, "kind", f.Kind, "instance", f.Instance, "err", err)
 		return
 	}
+
 	ma.markEnded(f, reason)
-	f.Err, f.timer = "", nil
+	f.Err = ""
+	f.timer = nil
 	if err := keeper.Disarm(keeperDir(ma.host), uid); err != nil {
 		ma.log.Warn("cannot disarm the watchdog", "component", "chaos", "uid", uid, "err", err)
 	}
+
 	ma.verify(f)
 	if reason == reasonEndedEarly && f.Err == "" {
 		f.Err = early
@@ -80,6 +89,7 @@ func (ma *Manager) finish(f *activeFault, reason string) {
 	if f.Err == "" {
 		f.Err = failed
 	}
+
 	ma.log.Info("fault ended", "component", "chaos", "uid", uid, "kind", f.Kind, "instance", f.Instance, "reason", reason, "hits", f.Hits,
 		"verified", f.Verified, "residue", f.Residue)
 	ma.saveHistory()
@@ -94,9 +104,11 @@ func (ma *Manager) endAll(reason string) {
 	for _, f := range all {
 		ma.Deactivate(f.UID)
 	}
+
 	for _, f := range all {
 		ma.end(f.UID, reason)
 	}
+
 	ma.mu.Lock()
 	defer ma.mu.Unlock()
 	for _, f := range ma.faults {
@@ -115,6 +127,7 @@ func (ma *Manager) Deactivate(uid string) (drain func()) {
 	if f == nil || f.op == nil || f.Phase == state.FaultEnded {
 		return func() {}
 	}
+
 	ma.count(f) // removing an I/O rule also removes its counter
 	var drains []func() error
 	for _, c := range f.op.Changes {
@@ -128,6 +141,7 @@ func (ma *Manager) Deactivate(uid string) (drain func()) {
 			drains = append(drains, drain)
 		}
 	}
+
 	return func() {
 		for _, drain := range drains {
 			if err := drain(); err != nil {
@@ -150,6 +164,7 @@ func (ha *Handlers) hits(f *activeFault) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	for _, c := range f.op.Changes {
 		h, ok := ha.Of(c.Class).(hitCounter)
 		if !ok {
@@ -186,6 +201,7 @@ func (f *activeFault) limitHits() (uint64, error) {
 	if f.initialCounters == nil {
 		return 0, nil
 	}
+
 	now, err := counters(f.op.Changes)
 	if errors.Is(err, cgroup.ErrGone) {
 		return 0, nil
@@ -193,6 +209,7 @@ func (f *activeFault) limitHits() (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	var sum uint64
 	for name, n := range now {
 		sum += n - min(n, f.initialCounters[name])

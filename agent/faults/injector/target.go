@@ -53,12 +53,14 @@ func (ins *Inspector) inspect(kind chaos.Kind, snap *state.Snapshot, in *state.I
 	if kind.Ending == chaos.OneShot {
 		t.First = ins.namespaceInit(in.PIDs)
 	}
+
 	if kind.Name == "file-denied" && in.PodUID == "" {
 		t.Taken = ins.VolumeUsers(&in.Instance, in.DataDevice)
 	}
 	if kind.WholeNode() || (kind.Ending == chaos.SelfExpiring || kind.Ending == chaos.OneShot) && kind.Family != chaos.Start {
 		return t
 	}
+
 	g, err := ins.host.Open(&in.Instance)
 	switch {
 	case err != nil:
@@ -108,20 +110,28 @@ func (ins *Inspector) controls(family chaos.Family, in *state.Instance, g *cgrou
 // noControls returns Controls in which every limit is unavailable because of err.
 func noControls(err error) chaos.Controls {
 	return chaos.Controls{
-		CPU: chaos.CPUControl{Err: err}, Memory: chaos.UseControl{Err: err}, Threads: chaos.UseControl{Err: err}, Disk: chaos.DiskControl{Err: err},
+		CPU:     chaos.CPUControl{Err: err},
+		Memory:  chaos.UseControl{Err: err},
+		Threads: chaos.UseControl{Err: err},
+		Disk:    chaos.DiskControl{Err: err},
 	}
 }
 
 // charge reads the facts that resource exhaustion faults need. Unknown fields stay empty, and only the
 // faults that need them are rejected.
 func (ins *Inspector) charge(g *cgroup.Group, in *state.InstanceStatus) chaos.Charge {
-	c := chaos.Charge{CPUMillicores: in.Resources.CPUMillicores, PodProcess: in.MainPID, Taken: ins.VolumeUsers(&in.Instance, in.DataDevice)}
+	c := chaos.Charge{
+		CPUMillicores: in.Resources.CPUMillicores,
+		PodProcess:    in.MainPID,
+		Taken:         ins.VolumeUsers(&in.Instance, in.DataDevice),
+	}
 	if groups, err := g.Processor(); err == nil {
 		c.Processor = groups
 	}
 	if addr, err := activeprobe.Address(ins.host.ProcRoot(), in.MainPID, in.ClientPorts()); err == nil {
 		c.Address = addr
 	}
+
 	c.Login = ins.logins.Asks(in.MainPID)
 	if set, err := numa.ParseCPUSet(in.Resources.CPUs); err == nil {
 		c.CPUs = set.Len()
@@ -146,12 +156,14 @@ func (ins *Inspector) usesTLS(id string) bool {
 // sandbox process, which holds the pod's namespaces and ends with the pod. Start times have a resolution of
 // 10 ms, so among processes of the same age, those of the server come last.
 func (ins *Inspector) oldestProcess(dir string, server []int) int {
-	first, begun := 0, uint64(0)
+	first := 0
+	begun := uint64(0)
 	// Skip cgroups that are unreadable or were removed meanwhile.
 	_ = filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
 			return nil
 		}
+
 		procs, _ := os.ReadFile(filepath.Join(path, "cgroup.procs"))
 		for _, field := range strings.Fields(string(procs)) {
 			pid, err := strconv.Atoi(field)
@@ -160,7 +172,8 @@ func (ins *Inspector) oldestProcess(dir string, server []int) int {
 			}
 			t, err := proc.Started(ins.host.ProcRoot(), pid)
 			if err == nil && (first == 0 || t < begun || t == begun && precedes(pid, first, server)) {
-				first, begun = pid, t
+				first = pid
+				begun = t
 			}
 		}
 		return nil
@@ -189,6 +202,7 @@ func (ins *Inspector) processes(g *cgroup.Group) []chaos.TitledProcess {
 		if errors.Join(err, nerr, lerr) != nil || ins.load.Owns(pid) {
 			continue // the process has exited or belongs to Mooring
 		}
+
 		title, _, _ := strings.Cut(string(line), "\x00")
 		if !strings.Contains(title, " ") {
 			title = string(name)
@@ -206,6 +220,7 @@ func (ins *Inspector) namespaceInit(pids []int) chaos.FirstProcess {
 		if err != nil {
 			continue // the process has exited
 		}
+
 		_, numbers, _ := strings.Cut(string(status), "\nNSpid:")
 		numbers, _, _ = strings.Cut(numbers, "\n")
 		// NSpid lists one PID per namespace, from the agent's to the innermost.
@@ -226,7 +241,11 @@ func (ins *Inspector) resolver(g *cgroup.Group, in *state.InstanceStatus) func(s
 		if err != nil {
 			return r, err
 		}
-		r.Instance, r.PodUID, r.Group, r.PID = in.ID, in.PodUID, g.Itself(), in.MainPID
+
+		r.Instance = in.ID
+		r.PodUID = in.PodUID
+		r.Group = g.Itself()
+		r.PID = in.MainPID
 		if first := ins.namespaceInit(in.PIDs); first.PID != 0 {
 			r.PID = first.PID
 		}

@@ -21,14 +21,17 @@ func TestTheFirstProcessOfAContainer(t *testing.T) {
 		f.started(t, pid, "300")
 		fakenode.Write(t, filepath.Join(f.Root, "proc", pid, "status"), "Name:\tpostgres\nNSpid:\t"+numbers+"\nNSpgid:\t1\n")
 	}
-	require.Equal(t, chaos.FirstProcess{}, a.inspector.namespaceInit([]int{4242, 4243, 9999}), "one on the host, one that another has started, one that has ended")
+	require.Equal(t, chaos.FirstProcess{}, a.inspector.namespaceInit([]int{4242, 4243, 9999}),
+		"one on the host, one that another has started, one that has ended")
 	require.Equal(t, chaos.FirstProcess{PID: 4244, Started: 300}, a.inspector.namespaceInit([]int{4242, 4243, 4244}))
-	require.Equal(t, chaos.FirstProcess{PID: 4245, Started: 300}, a.inspector.namespaceInit([]int{4245}), "in a node that is a container itself")
+	require.Equal(t, chaos.FirstProcess{PID: 4245, Started: 300}, a.inspector.namespaceInit([]int{4245}),
+		"in a node that is a container itself")
 }
 
 func TestTheSandboxIsFoundAmongProcessesOfTheSameAge(t *testing.T) {
 	f := newFixture(t)
-	a, pod := f.agent(t), t.TempDir()
+	a := f.agent(t)
+	pod := t.TempDir()
 	// The server's cgroup is listed first, and its PID is the lowest after a wraparound.
 	for container, pid := range map[string]string{"a-server": "310", "b-exporter": "4244", "c-sandbox": "4243"} {
 		f.started(t, pid, "300")

@@ -36,7 +36,8 @@ func (ins *Inspector) inspectVolume(t *chaos.Target, folder string) error {
 
 		disk.Device, disk.Err = wholeDisk(ins.host.SysRoot(), volume)
 		if disk.Err == nil && disk.Device == data {
-			disk.Err = fmt.Errorf("%q is on another partition of the data disk, and the kernel throttles only whole disks: omit directory", folder)
+			disk.Err = fmt.Errorf(
+				"%q is on another partition of the data disk, and the kernel throttles only whole disks: omit directory", folder)
 		}
 	}
 
@@ -48,7 +49,9 @@ func (ins *Inspector) inspectVolume(t *chaos.Target, folder string) error {
 	if t.Instance.PodUID == "" {
 		// Outside a pod, the volume might not be dedicated: it could hold all of /home or /srv.
 		whole := false
-		err := host.EachMount(ins.host.ProcRoot(), t.Instance.MainPID, func(_, root, at string) { whole = whole || root == "/" && at == path.Clean(folder) })
+		err := host.EachMount(ins.host.ProcRoot(), t.Instance.MainPID, func(_, root, at string) {
+			whole = whole || root == "/" && at == path.Clean(folder)
+		})
 		if !whole {
 			t.Taken[volume] = fmt.Sprintf("other data outside %q, which is not the mount point", folder)
 			return err
@@ -79,6 +82,7 @@ func (ins *Inspector) VolumeUsers(in *state.Instance, volume state.Device) map[s
 	if err != nil {
 		return nil
 	}
+
 	all := map[state.Device]string{own: "the agent's journal"}
 	for _, p := range []struct{ path, what string }{
 		{"var/log", "the node's logs"},
@@ -100,9 +104,11 @@ func (ins *Inspector) VolumeUsers(in *state.Instance, volume state.Device) map[s
 			return nil
 		}
 	}
+
 	if in.PodUID == "" || volume == (state.Device{}) || all[volume] != "" {
 		return all
 	}
+
 	what, err := ins.otherData(in, volume)
 	if err != nil {
 		return nil
@@ -118,15 +124,19 @@ func (ins *Inspector) VolumeUsers(in *state.Instance, volume state.Device) map[s
 // file system if the container or the kubelet has mounted the root for this pod. The kubelet's mount
 // matters because the container might use a subPath.
 func (ins *Inspector) otherData(in *state.Instance, volume state.Device) (string, error) {
-	whole, part, other := false, "", ""
+	whole := false
+	part := ""
+	other := ""
 	err := host.EachMount(ins.host.ProcRoot(), in.MainPID, func(device, root, _ string) {
 		if device == volume.String() {
-			whole, part = whole || root == "/", root
+			whole = whole || root == "/"
+			part = root
 		}
 	})
 	if err != nil {
 		return "", err
 	}
+
 	err = host.EachMount(ins.host.ProcRoot(), 1, func(device, root, at string) {
 		pod := volumeOf.FindStringSubmatch(at)
 		switch {

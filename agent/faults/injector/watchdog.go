@@ -24,7 +24,8 @@ func (ma *Manager) arm(f *activeFault) error {
 	if len(changes) == 0 {
 		return nil
 	}
-	if err := keeper.Arm(keeperDir(ma.host), ma.host.CgroupRoot(), f.UID, keeper.Duty{Changes: changes, Deadline: f.watchdogDeadline()}); err != nil {
+	if err := keeper.Arm(keeperDir(ma.host), ma.host.CgroupRoot(), f.UID,
+		keeper.Duty{Changes: changes, Deadline: f.watchdogDeadline()}); err != nil {
 		return fmt.Errorf("arm the watchdog for %s on %q (nothing was changed): %w", f.Kind, f.Instance, err)
 	}
 	return nil

@@ -90,6 +90,7 @@ func Probe() (string, error) {
 	case ns != hostPIDNamespace:
 		return "", errors.New("the agent is not in the host's PID namespace: set hostPID in its pod")
 	}
+
 	// Send an invalid command. The kernel checks the permission first (kernel/reboot.c), so EINVAL means
 	// that rebooting is allowed.
 	const nothing = 0x4d4f4f52
@@ -111,10 +112,12 @@ func (h *Handler) ProbeClock() (string, error) {
 	if h.virtual() {
 		return "", errors.New("the node is a virtual machine, so a wake alarm cannot power it on")
 	}
+
 	alarm, err := h.alarm()
 	if err != nil {
 		return "", err
 	}
+
 	f, err := os.OpenFile(alarm, os.O_WRONLY, 0)
 	if err != nil {
 		return "", fmt.Errorf("set the wake alarm: %w", err)
@@ -155,7 +158,8 @@ func (h *Handler) Prepare(c *change.Change) error {
 	}
 	left := m.Deadline - h.boot()
 	if left < minPowerOff {
-		return fmt.Errorf("the node would be off for %v, but the minimum is %v: the wake alarm could fire before the node is off", left.Round(time.Second), minPowerOff)
+		return fmt.Errorf("the node would be off for %v, but the minimum is %v: the wake alarm could fire before the node is off",
+			left.Round(time.Second), minPowerOff)
 	}
 	var err error
 
@@ -165,7 +169,8 @@ func (h *Handler) Prepare(c *change.Change) error {
 	}
 
 	if set, err := number(m.Clock); err != nil || set != 0 {
-		return errors.Join(fmt.Errorf("the wake alarm is already set (%s is %d): wait until it fires, or write 0 to clear it", m.Clock, set), err)
+		return errors.Join(fmt.Errorf("the wake alarm is already set (%s is %d): wait until it fires, or write 0 to clear it", m.Clock,
+			set), err)
 	}
 	now, err := number(filepath.Join(filepath.Dir(m.Clock), "since_epoch"))
 	if err != nil {
@@ -181,10 +186,12 @@ func number(file string) (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the real-time clock: %w", err)
 	}
+
 	text := strings.TrimSpace(string(b))
 	if text == "" {
 		return 0, nil
 	}
+
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
 		return 0, fmt.Errorf("read the real-time clock: %w", err)
@@ -203,6 +210,7 @@ func (h *Handler) Apply(c change.Change) error {
 			return errors.Join(fmt.Errorf("the wake alarm was set to %d and reads %d", m.Alarm, set), err)
 		}
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.failed = ""
@@ -217,6 +225,7 @@ func (h *Handler) takeDown(a *attempt, m *change.MachineStop) {
 	if !m.NoSync {
 		h.syncDisks()
 	}
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if a.canceled {
@@ -226,6 +235,7 @@ func (h *Handler) takeDown(a *attempt, m *change.MachineStop) {
 		h.failed = fmt.Sprintf("the node did not go down: only %v of the fault remained", left.Round(time.Second))
 		return
 	}
+
 	a.going = true
 	h.mu.Unlock()
 	err := h.down(m.Off)
@@ -247,10 +257,12 @@ func (h *Handler) Revert(c change.Change) error {
 		h.pending.canceled = true
 		h.pending.timer.Stop()
 	}
+
 	m := c.Machine
 	if m.Clock == "" {
 		return nil
 	}
+
 	set, err := number(m.Clock)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil // the RTC no longer exists

@@ -25,10 +25,16 @@ func newWorld(t *testing.T) *world {
 	dir := filepath.Join(sys, "class/rtc/rtc0")
 	require.NoError(t, os.MkdirAll(dir, 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "since_epoch"), []byte("1000\n"), 0o644))
-	w := &world{Handler: New(sys, func() time.Duration { return time.Hour }), alarm: filepath.Join(dir, "wakealarm"), went: make(chan bool, 1)}
+	w := &world{
+		Handler: New(sys, func() time.Duration { return time.Hour }),
+		alarm:   filepath.Join(dir, "wakealarm"),
+		went:    make(chan bool, 1),
+	}
 	w.set(t, "")
-	w.grace, w.syncDisks = 0, func() {}
-	w.cpuinfo, w.vendor = filepath.Join(sys, "cpuinfo"), filepath.Join(sys, "vendor")
+	w.grace = 0
+	w.syncDisks = func() {}
+	w.cpuinfo = filepath.Join(sys, "cpuinfo")
+	w.vendor = filepath.Join(sys, "vendor")
 	w.down = func(off bool) error {
 		w.went <- off
 		return errors.New("this is a test")
@@ -53,7 +59,8 @@ func stop(off bool) change.Change {
 }
 
 func TestAMachineThatIsSwitchedOffHasAnAlarmFirst(t *testing.T) {
-	w, c := newWorld(t), stop(true)
+	w := newWorld(t)
+	c := stop(true)
 	require.NoError(t, w.Prepare(&c))
 	require.Equal(t, int64(1300), c.Machine.Alarm)
 	require.Empty(t, w.reads(t), "nothing is done yet")
@@ -77,7 +84,8 @@ func TestAMachineThatIsSwitchedOffHasAnAlarmFirst(t *testing.T) {
 }
 
 func TestRestartCanBeCancelled(t *testing.T) {
-	w, c := newWorld(t), stop(false)
+	w := newWorld(t)
+	c := stop(false)
 	require.NoError(t, w.Prepare(&c))
 	require.NoError(t, w.Apply(c))
 	require.False(t, <-w.went)
@@ -93,7 +101,8 @@ func TestRestartCanBeCancelled(t *testing.T) {
 
 func TestARestartSyncsUnlessNoSyncIsSet(t *testing.T) {
 	for _, noSync := range []bool{false, true} {
-		w, c := newWorld(t), stop(false)
+		w := newWorld(t)
+		c := stop(false)
 		c.Machine.NoSync = noSync
 		synced := false
 		w.syncDisks = func() { synced = true }
@@ -104,9 +113,11 @@ func TestARestartSyncsUnlessNoSyncIsSet(t *testing.T) {
 }
 
 func TestPowerOffNeedsAWakeAlarm(t *testing.T) {
-	w, c := newWorld(t), stop(true)
+	w := newWorld(t)
+	c := stop(true)
 	require.NoError(t, w.Prepare(&c))
-	writes, goOn := make(chan bool), make(chan bool)
+	writes := make(chan bool)
+	goOn := make(chan bool)
 	w.syncDisks = func() { writes <- true; <-goOn }
 	require.NoError(t, w.Apply(c))
 	<-writes
@@ -166,21 +177,32 @@ func TestAMachineThatWouldStayOffIsNotSwitchedOff(t *testing.T) {
 		edit func(*testing.T, *world, *change.MachineStop)
 		want string
 	}{
-		"its clock has no alarm": {func(t *testing.T, w *world, _ *change.MachineStop) { require.NoError(t, os.Remove(w.alarm)) }, "no real-time clock with a wake alarm"},
-		"its alarm is taken":     {func(t *testing.T, w *world, _ *change.MachineStop) { w.set(t, "1200\n") }, "is already set (" /* by whom nobody knows */},
+		"its clock has no alarm": {
+			func(t *testing.T, w *world, _ *change.MachineStop) { require.NoError(t, os.Remove(w.alarm)) },
+			"no real-time clock with a wake alarm",
+		},
+		"its alarm is taken": {
+			func(t *testing.T, w *world, _ *change.MachineStop) { w.set(t, "1200\n") }, "is already set (", /* by whom nobody knows */
+		},
 		"its clock tells no time": {func(t *testing.T, w *world, _ *change.MachineStop) {
 			require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(w.alarm), "since_epoch"), []byte("noon"), 0o644))
 		}, "read the real-time clock"},
-		"it could not be off by then": {func(_ *testing.T, _ *world, m *change.MachineStop) { m.Deadline = time.Hour + 30*time.Second }, "would be off for 30s, but the minimum is 1m0s"},
+		"it could not be off by then": {
+			func(_ *testing.T, _ *world, m *change.MachineStop) { m.Deadline = time.Hour + 30*time.Second },
+			"would be off for 30s, but the minimum is 1m0s",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, c := newWorld(t), stop(true)
+			w := newWorld(t)
+			c := stop(true)
 			tt.edit(t, w, c.Machine)
 			require.ErrorContains(t, w.Prepare(&c), tt.want)
 		})
 	}
+
 	t.Run("its alarm cannot be set", func(t *testing.T) {
-		w, c := newWorld(t), stop(true)
+		w := newWorld(t)
+		c := stop(true)
 		require.NoError(t, w.Prepare(&c))
 		require.NoError(t, os.Remove(w.alarm))
 		require.NoError(t, os.Mkdir(w.alarm, 0o755))

@@ -63,6 +63,7 @@ func (c *cgroupReader) measure(h *host.Host, s *state.InstanceStatus, depth snap
 		}
 		c.polled = now
 	}
+
 	var err error
 	if c.group == nil {
 		c.cgroup = s.Cgroup
@@ -74,6 +75,7 @@ func (c *cgroupReader) measure(h *host.Host, s *state.InstanceStatus, depth snap
 		}
 		s.Resources, err = host.ReadCgroup(c.group)
 	}
+
 	if err != nil {
 		s.Err = err.Error()
 	} else {
@@ -85,7 +87,9 @@ func (c *cgroupReader) measure(h *host.Host, s *state.InstanceStatus, depth snap
 	if err != nil {
 		c.close()
 	}
-	c.resources, c.readAt = s.Resources, time.Now()
+
+	c.resources = s.Resources
+	c.readAt = time.Now()
 	return err
 }
 
@@ -108,8 +112,10 @@ func (c *cgroupReader) extend(s *state.InstanceStatus, now cgroup.Poll, depth sn
 	if max(grown, -grown) >= maxDeferredBytes || depth == snapshot.Changes && (moved || time.Since(c.readAt) >= snapshot.MaxDetailAge) {
 		return false
 	}
-	s.Resources, s.Deferred = c.resources, moved
-	s.Resources.CPUUsage, s.Resources.MemoryUsageBytes = now.CPUUsage, now.MemoryUsageBytes
+	s.Resources = c.resources
+	s.Deferred = moved
+	s.Resources.CPUUsage = now.CPUUsage
+	s.Resources.MemoryUsageBytes = now.MemoryUsageBytes
 	return true
 }
 
@@ -150,6 +156,7 @@ func measurePod(g *cgroup.Group, r *state.Resources) error {
 	if err != nil || r.CPUMillicores == 0 {
 		return err
 	}
+
 	throttled, ok, err := g.ThrottledAbove()
 	if ok {
 		r.PodCPUThrottled = &throttled

@@ -94,7 +94,8 @@ func (di *Discovery) Refresh(ctx context.Context) error {
 		return di.err
 	}
 
-	di.running, di.err = nil, nil
+	di.running = nil
+	di.err = nil
 	if s.err != nil {
 		di.err = fmt.Errorf("find instances: %w", s.err)
 		return di.err
@@ -124,6 +125,7 @@ func (di *Discovery) start(ctx context.Context) {
 	default:
 		timeout = time.After(scanWait)
 	}
+
 	select {
 	case <-s.done:
 	case <-timeout:
@@ -139,12 +141,14 @@ func (di *Discovery) logChanges(before, after []state.Instance) {
 		}
 		return m
 	}
-	old, now := ids(before), ids(after)
+	old := ids(before)
+	now := ids(after)
 	for id, e := range now {
 		if _, ok := old[id]; !ok {
 			di.log.Info("instance discovered", "component", "pods", "instance", id, "engine", string(e))
 		}
 	}
+
 	for id, e := range old {
 		if _, ok := now[id]; !ok {
 			di.log.Info("instance removed", "component", "pods", "instance", id, "engine", string(e))

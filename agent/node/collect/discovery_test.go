@@ -72,7 +72,8 @@ func TestFailedScanIsReportedUntilOneSucceeds(t *testing.T) {
 		d := detached(t, source)
 		source.panics = true
 		require.ErrorContains(t, d.Refresh(t.Context()), "panic: bug")
-		source.panics, source.delay = false, time.Second
+		source.panics = false
+		source.delay = time.Second
 		require.ErrorContains(t, d.Refresh(t.Context()), "panic: bug")
 		require.Equal(t, 1, d.Result().UnknownListeners)
 		time.Sleep(time.Second)

@@ -37,6 +37,7 @@ func compareSpec(spec *cri.Spec, in *state.InstanceStatus, procRoot string) *sta
 	if path := cgroup.ContainerPath(in.Cgroup.Path); spec.CgroupPath != "" && spec.CgroupPath != path {
 		differs("cgroup", spec.CgroupPath, path)
 	}
+
 	if !host.SameCPU(spec.CPUMillicores, r.CPUMillicores) {
 		differs("cpu", limitText(spec.CPUMillicores, units.CPU), limitText(r.CPUMillicores, units.CPU))
 	}
@@ -46,6 +47,7 @@ func compareSpec(spec *cri.Spec, in *state.InstanceStatus, procRoot string) *sta
 	if spec.CPUs != "" && r.CPUs != "" && !host.SameList(spec.CPUs, r.CPUs) {
 		differs("cpus", spec.CPUs, r.CPUs)
 	}
+
 	if spec.Mems != "" && r.MemoryNodes != "" && !host.SameList(spec.Mems, r.MemoryNodes) {
 		differs("mems", spec.Mems, r.MemoryNodes)
 	}
@@ -70,7 +72,8 @@ func limitText(limit int64, text func(int64) string) string {
 func dataVolume(mounts []cri.Mount, dir string) (volume cri.Mount, ok bool) {
 	for _, m := range mounts {
 		if strings.HasPrefix(dir+"/", m.Destination+"/") && len(m.Destination) >= len(volume.Destination) {
-			volume, ok = m, true
+			volume = m
+			ok = true
 		}
 	}
 	return volume, ok
@@ -90,6 +93,7 @@ func mountState(procRoot string, pid int, destination string) (mode string, know
 	if err != nil || len(data) == 0 {
 		return "", false
 	}
+
 	escaped := strings.NewReplacer(" ", `\040`, "\t", `\011`, "\n", `\012`, `\`, `\134`).Replace(destination)
 	mode = "not mounted"
 	for line := range strings.Lines(string(data)) {

@@ -26,6 +26,7 @@ func TestALateTickIsKeptNowAndThen(t *testing.T) {
 		g.Keep(t.Context(), &state.Snapshot{Time: begun.Add(tick.at)})
 		require.Equal(t, tick.kept, kept())
 	}
+
 	between, err := NewGap(dir).Tick(begun)
 	require.NoError(t, err)
 	require.Zero(t, *between, "a clock that went back")

@@ -19,7 +19,8 @@ func TestBlockLatencyNeedsACgroupThatIsCharged(t *testing.T) {
 	require.NoError(t, unix.Stat(dir, &st))
 	in := &state.InstanceStatus{Instance: state.Instance{MainPID: 7, PIDs: []int{7, 8}, Cgroup: state.Cgroup{ID: 42}}}
 	type watches = map[uint64]iolatency.IOWatch
-	server, byProcess := iolatency.IOServer(7), iolatency.IOWatch{Fsync: true, PIDs: in.PIDs}
+	server := iolatency.IOServer(7)
+	byProcess := iolatency.IOWatch{Fsync: true, PIDs: in.PIDs}
 
 	require.Equal(t, watches{server: byProcess}, ioWatches(in, nil), "shared cgroup")
 	require.Equal(t, watches{server: byProcess}, ioWatches(in, usage.Dirs{"memory": dir}), "v1 without blkio")

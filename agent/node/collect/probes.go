@@ -114,17 +114,20 @@ func (pr *Probes) targets(instances []state.Instance) ([]activeprobe.Target, err
 			err = fmt.Errorf("active probes: %w", err)
 		}
 	}
+
 	var targets []activeprobe.Target
 	for i := range instances {
 		in := &instances[i]
 		t := activeprobe.Target{ID: in.ID, Engine: in.Engine, PID: in.MainPID, PIDs: in.PIDs, Ports: in.ClientPorts()}
 		switch {
 		case in.Declared != nil:
-			t.Namespace, t.Spec = in.Namespace, in.Declared.Probe
+			t.Namespace = in.Namespace
+			t.Spec = in.Declared.Probe
 		case in.Source == "standalone":
 			t.LoginID = loginID(in, instances, alone)
 			t.Spec = alone[t.LoginID]
 		}
+
 		if t.Spec != (state.ProbeSpec{}) {
 			targets = append(targets, t)
 		}
@@ -138,6 +141,7 @@ func loginID(in *state.Instance, all []state.Instance, entries map[string]state.
 	if in.Engine.Gateway() {
 		return in.ID
 	}
+
 	var inCgroup, onPort int
 	for i := range all {
 		if other := &all[i]; other.Cgroup.Path == in.Cgroup.Path && !other.Engine.Gateway() {
@@ -147,6 +151,7 @@ func loginID(in *state.Instance, all []state.Instance, entries map[string]state.
 			}
 		}
 	}
+
 	has := func(key string) bool { _, ok := entries[key]; return ok }
 	switch {
 	case inCgroup == 1 && has(in.ID):
@@ -171,11 +176,13 @@ func (pr *Probes) Report(next *state.Snapshot) error {
 		if in.Active == nil || in.Active.Stopped == "" {
 			continue
 		}
+
 		stopped[in.ID] = true
 		if !pr.stopped[in.ID] {
 			pr.log.Error("active probe stopped", "component", "active", "instance", in.ID, "err", in.Active.Stopped)
 		}
 	}
+
 	pr.stopped = stopped
 	return nil
 }

@@ -63,7 +63,8 @@ func TestLoginsDoNotDependOnWhichServerStartedFirst(t *testing.T) {
 	first := state.Instance{ID: "/db", Cgroup: state.Cgroup{Path: "/db"}, Ports: []uint16{1}}
 	second := state.Instance{ID: "/db:2", Cgroup: first.Cgroup, Ports: []uint16{2}}
 	both := []state.Instance{first, second}
-	byPort, byPath := map[string]state.ProbeSpec{"/db:1": {}, "/db:2": {}}, map[string]state.ProbeSpec{"/db": {}}
+	byPort := map[string]state.ProbeSpec{"/db:1": {}, "/db:2": {}}
+	byPath := map[string]state.ProbeSpec{"/db": {}}
 	require.Equal(t, "/db:1", loginID(&first, both, byPort))
 	require.Equal(t, "/db", loginID(&first, both, byPath))
 	require.Equal(t, "/db:2", loginID(&second, both, byPath), "the first server's password is not for its neighbor")

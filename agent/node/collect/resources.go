@@ -59,10 +59,12 @@ func (re *Resources) ReportNodes(next *state.Snapshot) error {
 		next.Nodes = re.nodes
 		return nil
 	}
+
 	t, err := numa.Read(re.host.SysRoot(), re.host.ProcRoot())
 	if err != nil {
 		return fmt.Errorf("read topology: %w", err)
 	}
+
 	reserved := re.kubelet.State().Reserved
 	// Allocate a new slice, because published snapshots are immutable.
 	nodes := make([]state.Node, 0, len(t.Nodes))
@@ -74,19 +76,24 @@ func (re *Resources) ReportNodes(next *state.Snapshot) error {
 		for _, cache := range n.Caches {
 			s.Caches = append(s.Caches, cache.String())
 		}
+
 		for _, d := range t.Interfaces {
 			if d.Nodes.Contains(n.ID) {
 				s.Interfaces = append(s.Interfaces, d.Name)
 			}
 		}
+
 		for _, size := range slices.Sorted(maps.Keys(n.HugePages)) {
 			p := n.HugePages[size]
 			s.HugePages = append(s.HugePages, state.HugePages{PageBytes: size, TotalBytes: size * p.Total, FreeBytes: size * p.Free})
 		}
 		nodes = append(nodes, s)
 	}
+
 	// Reserved CPUs do not count as headroom for new instances.
-	re.topology, re.nodes, re.lastRead = t.Only(host.CPUsOf(t, t.NodeIDs()).Minus(reserved)), nodes, time.Now()
+	re.topology = t.Only(host.CPUsOf(t, t.NodeIDs()).Minus(reserved))
+	re.nodes = nodes
+	re.lastRead = time.Now()
 	next.Nodes = nodes
 	return nil
 }
@@ -107,7 +114,8 @@ func (re *Resources) ReportInstances(next *state.Snapshot, instances []state.Ins
 		s := &next.Instances[len(next.Instances)-1]
 		if t := re.topology; t != nil {
 			disk := t.Disks[in.DataDevice.String()]
-			s.Disk, s.DiskNodes = disk.Name, disk.Nodes.String()
+			s.Disk = disk.Name
+			s.DiskNodes = disk.Nodes.String()
 		}
 		// The statistics of a shared cgroup would include other processes.
 		if in.Cgroup.Shared == "" {
@@ -133,7 +141,9 @@ func (re *Resources) measure(s *state.InstanceStatus, position int) error {
 		c = new(cgroupReader)
 		re.cgroups[s.ID] = c
 	}
-	c.round, c.rewrites = re.round, re.rewrites
+
+	c.round = re.round
+	c.rewrites = re.rewrites
 	depth := re.Lanes.Of(s.ID)
 	if uint64(position) >= re.maxPollers {
 		depth = snapshot.Everything

@@ -105,6 +105,7 @@ func (sp *Specs) Refresh(ctx context.Context, snap *state.Snapshot, now time.Tim
 		if id == "" {
 			continue
 		}
+
 		compared[id] = true
 		c := sp.use(id, now)
 		changed := c.spec != nil && c.kernel != limitsOf(in.Resources)
@@ -113,6 +114,7 @@ func (sp *Specs) Refresh(ctx context.Context, snap *state.Snapshot, now time.Tim
 			sp.compare(ctx, id, in, now)
 		}
 	}
+
 	for _, id := range sp.missing(now) {
 		if !compared[id] {
 			sp.read(ctx, id, now)
@@ -141,7 +143,8 @@ func (sp *Specs) read(ctx context.Context, id string, now time.Time) *cri.Spec {
 			c.spec = spec
 			return
 		}
-		c.status, c.suspected = nil, nil
+		c.status = nil
+		c.suspected = nil
 		if !errors.Is(err, cri.ErrAway) {
 			c.due = now.Add(specRetry)
 		}
@@ -156,11 +159,13 @@ func (sp *Specs) compare(ctx context.Context, id string, in *state.InstanceStatu
 	if spec == nil {
 		return
 	}
+
 	status := compareSpec(spec, in, sp.host.ProcRoot())
 	found := status.Drift
 	sp.update(id, func(c *containerSpec) {
 		status.Drift = slices.DeleteFunc(slices.Clone(found), func(d state.Drift) bool { return !slices.Contains(c.suspected, d) })
-		c.suspected, c.due = found, now.Add(specInterval)
+		c.suspected = found
+		c.due = now.Add(specInterval)
 		if len(found) > 0 {
 			c.due = now.Add(confirmDrift)
 		}

@@ -30,7 +30,8 @@ func (r *fakeRuntime) Spec(context.Context, string) (*cri.Spec, error) {
 }
 
 func TestDriftIsReportedOnceItLasts(t *testing.T) {
-	proc, id := t.TempDir(), strings.Repeat("ab", 32)
+	proc := t.TempDir()
+	id := strings.Repeat("ab", 32)
 	scope := "/kubepods.slice/kubepods-podu1.slice/crio-" + id + ".scope"
 	mountinfo := func(super string) {
 		fakenode.Write(t, filepath.Join(proc, "7/mountinfo"), "30 20 8:1 / /my\\040data rw,relatime - ext4 /dev/sda1 "+super+"\n")

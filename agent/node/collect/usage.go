@@ -61,17 +61,23 @@ func (u *Usage) Report(before, next *state.Snapshot) {
 	// The margin keeps jitter from postponing a reading by a whole tick.
 	if before != nil && time.Since(u.lastRead) < u.interval-u.interval/20 {
 		next.Machine = before.Machine
-		forEachUnchanged(before, next, func(old, in *state.InstanceStatus) { in.Usage, in.UsageBefore = old.Usage, old.UsageBefore })
+		forEachUnchanged(before, next, func(old, in *state.InstanceStatus) {
+			in.Usage = old.Usage
+			in.UsageBefore = old.UsageBefore
+		})
 		next.Collectors = append(next.Collectors, u.runs...)
 		return
 	}
+
 	u.lastRead = time.Now()
-	marks, paces := map[string]usageMark{}, map[string]*usagePace{}
+	marks := map[string]usageMark{}
+	paces := map[string]*usagePace{}
 	forEachUnchanged(cmp.Or(before, &state.Snapshot{}), next, func(old, in *state.InstanceStatus) {
 		in.UsageBefore = old.Usage
 		hasTotals := old.Statements != nil && in.Resources.CPUUsage > 0
 		if hasTotals && old.Usage != nil && u.Lanes.Of(in.ID) != snapshot.Everything {
-			marks[in.ID], paces[in.ID] = markOf(in, old.Statements, u.lastRead), cmp.Or(u.paces[in.ID], &usagePace{})
+			marks[in.ID] = markOf(in, old.Statements, u.lastRead)
+			paces[in.ID] = cmp.Or(u.paces[in.ID], &usagePace{})
 		}
 	})
 	u.paces = paces
@@ -98,16 +104,21 @@ func (u *Usage) ReportPeers(next *state.Snapshot) error {
 
 // OpenLatency attaches the block I/O and fsync latency probes unless the setting is "off", and returns their capabilities.
 func (u *Usage) OpenLatency(setting string) []state.Capability {
-	block, fsync := errors.New("switched off by --probe=off"), errors.New("switched off by --probe=off")
-	mode, seen := probe.ModeFentry, "attached and verified"
+	block := errors.New("switched off by --probe=off")
+	fsync := errors.New("switched off by --probe=off")
+	mode := probe.ModeFentry
+	seen := "attached and verified"
 	if setting != "off" {
 		var err error
 
 		u.latency, err = iolatency.OpenIOLatency(u.selfTestDir())
 		if err != nil {
-			block, fsync = err, err
+			block = err
+			fsync = err
 		} else {
-			block, fsync, mode = u.latency.Block(), u.latency.Fsync(), u.latency.FsyncMode()
+			block = u.latency.Block()
+			fsync = u.latency.Fsync()
+			mode = u.latency.FsyncMode()
 		}
 	}
 	synced := seen
@@ -122,7 +133,8 @@ func (u *Usage) OpenLatency(setting string) []state.Capability {
 	}{{"block", "tracepoint", seen, block}, {"fsync", string(mode), synced, fsync}} {
 		p := state.IOProbe{Name: half.name, Mode: half.mode, Detail: half.detail}
 		if half.err != nil {
-			p.Mode, p.Detail = "off", units.OneLine(half.err)
+			p.Mode = "off"
+			p.Detail = units.OneLine(half.err)
 		}
 		u.probes = append(u.probes, p)
 		caps = append(caps, state.Capability{Name: half.name + "-latency", OK: half.err == nil, Detail: p.Detail})
@@ -193,7 +205,8 @@ func (u *Usage) open() error {
 	if err != nil {
 		return err
 	}
-	u.reader, u.surveyor = r, usage.NewSurveyor(u.host.ProcRoot(), usage.WithPeerTracker(&u.peers))
+	u.reader = r
+	u.surveyor = usage.NewSurveyor(u.host.ProcRoot(), usage.WithPeerTracker(&u.peers))
 	return nil
 }
 
@@ -202,6 +215,7 @@ func (u *Usage) readMachine(next *state.Snapshot) error {
 	if err := u.open(); err != nil {
 		return err
 	}
+
 	var err error
 	next.Machine, err = u.reader.Machine()
 	next.Machine.IOProbes = u.probes
@@ -219,10 +233,12 @@ func (u *Usage) readInstances(next *state.Snapshot, marks map[string]usageMark) 
 	if err := u.open(); err != nil {
 		return err
 	}
+
 	here := make([]state.Instance, len(next.Instances))
 	for i := range next.Instances {
 		here[i] = next.Instances[i].Instance
 	}
+
 	u.reader.Begin(here)
 	u.surveyor.Begin(here)
 	u.peers.Begin(here)
@@ -230,6 +246,7 @@ func (u *Usage) readInstances(next *state.Snapshot, marks map[string]usageMark) 
 	if err := u.watch(groups, next); err != nil {
 		errs = append(errs, fmt.Errorf("time block requests and fsync: %w", err))
 	}
+
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		dirs := groupDirs(groups, in)
@@ -240,6 +257,7 @@ func (u *Usage) readInstances(next *state.Snapshot, marks map[string]usageMark) 
 			errs = append(errs, fmt.Errorf("%s: %w", in.ID, err))
 			delete(u.paces, in.ID)
 		}
+
 		in.Usage.Time = u.lastRead // the snapshot gets its time only after all collectors
 		in.Usage.Survey = u.surveyor.Latest(&in.Instance, dirs)
 		if s := in.Usage.Survey; s != nil && s.Err != "" {
@@ -266,11 +284,14 @@ func (u *Usage) checkVolumes(in *state.InstanceStatus) error {
 
 // readInstance sets in.Usage. What is not due keeps its values, so the little that has happened counts in a later reading.
 func (u *Usage) readInstance(in *state.InstanceStatus, dirs usage.Dirs, mark usageMark) error {
-	pace, threads, counters := u.paces[in.ID], true, true
+	pace := u.paces[in.ID]
+	threads := true
+	counters := true
 	if pace != nil {
 		mark.work += dirs.IOStall() // background writers stall without any statement
 		threads, counters = pace.due(mark)
 	}
+
 	var err, latencyErr error
 	switch {
 	case threads:
@@ -282,6 +303,7 @@ func (u *Usage) readInstance(in *state.InstanceStatus, dirs usage.Dirs, mark usa
 		in.Usage = new(*in.UsageBefore)
 		return nil
 	}
+
 	in.Usage.IO, latencyErr = u.readLatency(in)
 	if pace != nil {
 		pace.observe(in.UsageBefore, in.Usage)
@@ -294,6 +316,7 @@ func (u *Usage) watch(groups *cgroup.FS, next *state.Snapshot) error {
 	if u.latency == nil {
 		return nil
 	}
+
 	all := map[uint64]iolatency.IOWatch{}
 	u.watched = map[string][]uint64{}
 	for i := range next.Instances {
@@ -327,6 +350,7 @@ func ioWatches(in *state.InstanceStatus, dirs usage.Dirs) map[uint64]iolatency.I
 			return watches
 		}
 	}
+
 	watches[iolatency.IOServer(in.MainPID)] = iolatency.IOWatch{Fsync: true, PIDs: in.PIDs}
 	return watches
 }

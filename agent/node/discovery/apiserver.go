@@ -109,7 +109,8 @@ func (s *APIServer) poll(ctx context.Context) {
 		err = fmt.Errorf("check API server readiness: %w", err)
 	}
 	s.mu.Lock()
-	s.now.Err, s.now.Took = err, took
+	s.now.Err = err
+	s.now.Took = took
 	known := s.now.ServesResize != nil && time.Since(s.featuresChecked) < featureInterval
 	located := time.Since(s.located) < addressInterval
 	s.mu.Unlock()
@@ -133,7 +134,8 @@ func (s *APIServer) poll(ctx context.Context) {
 		s.now.Err = err
 		return
 	}
-	s.now.ServesResize, s.featuresChecked = &serves, time.Now()
+	s.now.ServesResize = &serves
+	s.featuresChecked = time.Now()
 }
 
 // locate refreshes the API server's addresses.
@@ -142,7 +144,8 @@ func (s *APIServer) locate(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.now.WhereErr, s.located = err, time.Now()
+	s.now.WhereErr = err
+	s.located = time.Now()
 	if err == nil {
 		s.now.Where = where
 	}
@@ -153,7 +156,8 @@ func (s *APIServer) locate(ctx context.Context) {
 // Cached results are acceptable.
 func (s *APIServer) readAddresses(ctx context.Context) (w Whereabouts, err error) {
 	service := new(corev1.Service)
-	if err := s.client.Get().Namespace("default").Resource("services").Name("kubernetes").Param("resourceVersion", "0").Do(ctx).Into(service); err != nil {
+	if err := s.client.Get().Namespace("default").Resource("services").Name("kubernetes").Param("resourceVersion",
+		"0").Do(ctx).Into(service); err != nil {
 		return w, fmt.Errorf("get the API server's Service: %w", err)
 	}
 	ask := func(path string) ([]byte, error) {
@@ -247,6 +251,7 @@ func (s *APIServer) servesResize(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("get the API server's resources: %w", err)
 	}
+
 	var list metav1.APIResourceList
 	if err := json.Unmarshal(data, &list); err != nil {
 		return false, fmt.Errorf("read the API server's resources: %w", err)
@@ -254,6 +259,7 @@ func (s *APIServer) servesResize(ctx context.Context) (bool, error) {
 	if len(list.APIResources) == 0 {
 		return false, errors.New("read the API server's resources: the list is empty")
 	}
+
 	for _, r := range list.APIResources {
 		if r.Name == "pods/resize" {
 			return true, nil

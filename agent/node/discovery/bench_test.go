@@ -12,7 +12,8 @@ import (
 func BenchmarkScan(b *testing.B) {
 	n := newFakeNode(b, "v2")
 	for i := range 20 {
-		group, main := fmt.Sprintf("/docker/%064x", i), 1000+100*i
+		group := fmt.Sprintf("/docker/%064x", i)
+		main := 1000 + 100*i
 		p := postgres(main, 1, group, 5432)
 		p.netns = podNS + uint64(i)
 		n.add(p)
@@ -22,6 +23,7 @@ func BenchmarkScan(b *testing.B) {
 			n.add(c)
 		}
 	}
+
 	for i := range 979 {
 		p := child(10_000+i, 1, fmt.Sprintf("/system.slice/%d.service", i), "/usr/bin/other")
 		p.plain = 20
@@ -30,6 +32,7 @@ func BenchmarkScan(b *testing.B) {
 		}
 		n.add(p)
 	}
+
 	s := NewStandalone(n.options())
 	b.ReportAllocs()
 	for b.Loop() {

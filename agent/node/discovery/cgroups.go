@@ -41,6 +41,7 @@ func parseMembership(data []byte) (membership, error) {
 		if text == "" {
 			continue
 		}
+
 		parts := strings.SplitN(text, ":", 3)
 		if len(parts) != 3 || !strings.HasPrefix(parts[2], "/") {
 			return membership{}, fmt.Errorf("cgroup line %q is not hierarchy:controllers:path", text)
@@ -49,6 +50,7 @@ func parseMembership(data []byte) (membership, error) {
 			m.unified = parts[2]
 			continue
 		}
+
 		for _, controller := range strings.Split(parts[1], ",") {
 			m.controllers[controller] = parts[2]
 		}
@@ -80,6 +82,7 @@ func readHierarchy(root string) (hierarchy, error) {
 			return hierarchy{root: root, version: 2, unified: dir}, nil
 		}
 	}
+
 	if _, err := os.Stat(filepath.Join(root, "memory")); err != nil {
 		return hierarchy{}, fmt.Errorf("neither cgroup version at %q has the memory controller: mount the cgroup file systems there, or boot without cgroup_disable=memory: %w", root, err)
 	}
@@ -145,10 +148,12 @@ func (h hierarchy) resolve(m membership) (state.Cgroup, error) {
 	if err != nil {
 		return state.Cgroup{}, err
 	}
+
 	id, err := h.inode(path)
 	if err != nil {
 		return state.Cgroup{}, fmt.Errorf("stat cgroup %q: %w", path, err)
 	}
+
 	cg := state.Cgroup{Version: h.version, Path: path, ID: id}
 	if h.version == 1 {
 		cg.Paths = make(map[string]string)

@@ -48,6 +48,7 @@ func TestMembershipIsReadFromEveryForm(t *testing.T) {
 			require.Equal(t, tt.want, m)
 		})
 	}
+
 	for _, bad := range []string{"nonsense\n", "0:/a\n", "0::relative\n", "\x00:\x00:\x00"} {
 		t.Run("not "+bad, func(t *testing.T) {
 			_, err := parseMembership([]byte(bad))
@@ -67,10 +68,12 @@ func FuzzParseMembership(f *testing.F) {
 		if m.unified != "" {
 			require.True(t, strings.HasPrefix(m.unified, "/"))
 		}
+
 		for _, path := range m.controllers {
 			require.True(t, strings.HasPrefix(path, "/"))
 			displayName(path)
 		}
+
 		for _, version := range []int{1, 2} {
 			if path, err := (hierarchy{version: version}).main(m); err == nil {
 				require.NotContains(t, strings.Split(path, "/"), "..")

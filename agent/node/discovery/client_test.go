@@ -38,7 +38,8 @@ func TestTheClientListsAndWatchesPods(t *testing.T) {
 			return
 		}
 		if r.FormValue("watch") == "" {
-			answer(w, http.StatusOK, `{"kind":"PodList","apiVersion":"v1","metadata":{"resourceVersion":"7"},"items":[{"metadata":{"name":"ledger-0"}}]}`)
+			answer(w, http.StatusOK,
+				`{"kind":"PodList","apiVersion":"v1","metadata":{"resourceVersion":"7"},"items":[{"metadata":{"name":"ledger-0"}}]}`)
 			return
 		}
 		answer(w, http.StatusOK, `{"type":"DELETED","object":{"kind":"Pod","apiVersion":"v1","metadata":{"name":"ledger-0"}}}`)

@@ -128,21 +128,26 @@ func (k *Kubernetes) resolveDeclared(l *podScan, pod *corev1.Pod, d state.Declar
 	if err != nil {
 		return nil, err
 	}
+
 	statuses, err := eligible(pod, d.Container)
 	if err != nil {
 		return nil, err
 	}
+
 	srv, err := k.choose(l.view, pod, statuses, s.engine)
 	if errors.Is(err, errNoServer) {
 		if len(statuses) == 1 && len(pod.Status.ContainerStatuses) > 1 {
-			s.container, s.fallbackName = statuses[0].Name, ""
+			s.container = statuses[0].Name
+			s.fallbackName = ""
 		} else if len(statuses) == 1 {
 			s.fallbackName = statuses[0].Name
 		}
+
 		found, searchErr := k.search(l.view, s)
 		switch {
 		case searchErr == nil:
-			srv, err = found, nil
+			srv = found
+			err = nil
 		case errors.Is(searchErr, errNoServer) && pod.DeletionTimestamp == nil:
 			d.Container = s.last.Container
 			if len(statuses) == 1 {
@@ -151,6 +156,7 @@ func (k *Kubernetes) resolveDeclared(l *podScan, pod *corev1.Pod, d state.Declar
 			l.missing = append(l.missing, d)
 		}
 	}
+
 	if err != nil {
 		return nil, err
 	}

@@ -30,10 +30,12 @@ func (v *view) declaredEngineOf(pid int, declared []declaredGateway) state.Engin
 	if len(declared) == 0 {
 		return ""
 	}
+
 	cgroup, err := safefile.ReadKernelFile(v.proc.path(pid, "cgroup"))
 	if err != nil {
 		return "" // the process has exited
 	}
+
 	for _, g := range declared {
 		if inPod(string(cgroup), g.cgroupUID) {
 			return g.engine

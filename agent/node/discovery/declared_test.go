@@ -66,7 +66,10 @@ func TestDeclarationOverridesPodMetadata(t *testing.T) {
 	require.Equal(t, []string{"bank/ledger-0/pg"}, ids(find(t, k)))
 	require.Nil(t, only(t, find(t, k)).Declared)
 
-	d := ledger(func(d *state.Declared) { d.Engine, d.Container = state.MariaDB, "my" })
+	d := ledger(func(d *state.Declared) {
+		d.Engine = state.MariaDB
+		d.Container = "my"
+	})
 	k.Declare([]state.Declared{d})
 	in := only(t, find(t, k))
 	require.Equal(t, "bank/ledger-0/my", in.ID)
@@ -94,15 +97,31 @@ func TestADeclarationThatDoesNotFitIsRefused(t *testing.T) {
 		declared state.Declared
 		want     string
 	}{
-		"a pod of that name made again":   {podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.PodUID = "old" }), `UID "old", but the pod on this node has UID "` + podUID},
-		"a uid under another name":        {podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.Pod = "ledger-1" }), "under another name, bank/ledger-1"},
-		"a uid in another namespace":      {podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.Namespace = "shop" }), "under another name, shop/ledger-0"},
-		"a pod that is not there":         {elsewhere, ledger(), "no such pod is on this node"},
-		"a pod that does not run yet":     {gone, ledger(), `its phase is "Pending", not Running`},
-		"a container that is not there":   {podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.Container = "x" }), `the policy names container "x": the pod has db`},
-		"a server of another engine":      {podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.Engine = state.Redis }), `container "db" runs postgres`},
-		"an engine nobody knows":          {podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.Engine = "oracle" }), `engine "oracle" must be one of postgresql`},
-		"a uid that leads somewhere else": {podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.PodUID = "../x" }), "the pod was recreated"},
+		"a pod of that name made again": {
+			podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.PodUID = "old" }),
+			`UID "old", but the pod on this node has UID "` + podUID,
+		},
+		"a uid under another name": {
+			podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.Pod = "ledger-1" }), "under another name, bank/ledger-1",
+		},
+		"a uid in another namespace": {
+			podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.Namespace = "shop" }), "under another name, shop/ledger-0",
+		},
+		"a pod that is not there":     {elsewhere, ledger(), "no such pod is on this node"},
+		"a pod that does not run yet": {gone, ledger(), `its phase is "Pending", not Running`},
+		"a container that is not there": {
+			podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.Container = "x" }),
+			`the policy names container "x": the pod has db`,
+		},
+		"a server of another engine": {
+			podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.Engine = state.Redis }), `container "db" runs postgres`,
+		},
+		"an engine nobody knows": {
+			podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.Engine = "oracle" }), `engine "oracle" must be one of postgresql`,
+		},
+		"a uid that leads somewhere else": {
+			podWith(nil, nil, "db"), ledger(func(d *state.Declared) { d.PodUID = "../x" }), "the pod was recreated",
+		},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -122,7 +141,8 @@ func TestADeclaredPodInWhichNoServerListensIsMissing(t *testing.T) {
 	pending := podWith(nil, nil, "db")
 	pending.Status.Phase = corev1.PodPending
 	leaving := podWith(nil, nil, "db")
-	leaving.DeletionTimestamp, leaving.Finalizers = &metav1.Time{Time: time.Unix(1, 0)}, []string{"kept/for-the-test"}
+	leaving.DeletionTimestamp = &metav1.Time{Time: time.Unix(1, 0)}
+	leaving.Finalizers = []string{"kept/for-the-test"}
 	elsewhere := podWith(nil, nil, "db")
 	elsewhere.Spec.NodeName = "node-2"
 	in := func(container string) func(*state.Declared) {
@@ -173,7 +193,8 @@ func TestADeclarationIsNotTakenByAnotherPod(t *testing.T) {
 	real := podWith(nil, map[string]string{hashAnnotation: hash, mirrorAnnotation: hash}, "db")
 	// Both would take it by the hash, and either may be looked at first.
 	other := real.DeepCopy()
-	other.Name, other.UID = "impostor", "other"
+	other.Name = "impostor"
+	other.UID = "other"
 	group := "/kubepods/burstable/pod" + hash + "/" + cid(0)
 	k, _ := start(t, newFakeNode(t, "v2").add(postgres(100, 1, group, 5432)).options(), real, other)
 	k.Declare([]state.Declared{ledger(func(d *state.Declared) { d.PodUID = hash })})
@@ -258,19 +279,43 @@ func TestWithoutTheAPIServerAContainerIsNamedOnlyByWhatIsCertain(t *testing.T) {
 		id, cid   string
 		refused   string
 	}{
-		"by the kubelet's mounts":                       {ledger(), nil, []fakeProcess{at(0, "db")}, "bank/ledger-0/db", cid(0), ""},
-		"by the container seen last":                    {ledger(), &seen, []fakeProcess{at(0, "")}, "bank/ledger-0/db", "containerd://" + cid(0), ""},
-		"the only one, made again":                      {ledger(), &seen, []fakeProcess{at(1, "")}, "bank/ledger-0/db", "containerd://" + cid(1), ""},
-		"the declared one, made again":                  {inDB, &seen, []fakeProcess{at(1, "db")}, "bank/ledger-0/db", "containerd://" + cid(1), ""},
-		"the declared one of two":                       {inDB, nil, []fakeProcess{at(0, "other"), at(1, "db")}, "bank/ledger-0/db", cid(1), ""},
-		"not where nothing tells":                       {ledger(), nil, []fakeProcess{at(0, "")}, "", "", "name is unknown until the API server reports it"},
-		"not a declared one that may be another":        {inDB, &seen, []fakeProcess{at(1, "")}, "", "", "name is unknown until the API server reports it"},
-		"not by another pod's mounts":                   {ledger(), nil, []fakeProcess{foreign}, "", "", "name is unknown until the API server reports it"},
-		"not one of two":                                {ledger(), nil, []fakeProcess{at(0, "a"), at(1, "b")}, "", "", "listen in containers a, b"},
-		"not a container other than the declared one":   {inDB, nil, []fakeProcess{at(0, "other")}, "", "", "server is listening in the cgroups"},
-		"not with two servers in one container":         {ledger(), &seen, []fakeProcess{at(0, ""), postgres(200, 1, groupOf(0), 6000)}, "", "", "2 postgresql servers listen in container"},
-		"not when its server does not run":              {ledger(), &seen, nil, "", "", "server is listening in the cgroups"},
-		"not by a pod uid that begins like the pod uid": {ledger(func(d *state.Declared) { d.PodUID = podUID[:8] }), nil, []fakeProcess{at(0, "db")}, "", "", "server is listening in the cgroups"},
+		"by the kubelet's mounts": {ledger(), nil, []fakeProcess{at(0, "db")}, "bank/ledger-0/db", cid(0), ""},
+		"by the container seen last": {
+			ledger(), &seen, []fakeProcess{at(0, "")}, "bank/ledger-0/db", "containerd://" + cid(0), "",
+		},
+		"the only one, made again": {
+			ledger(), &seen, []fakeProcess{at(1, "")}, "bank/ledger-0/db", "containerd://" + cid(1), "",
+		},
+		"the declared one, made again": {
+			inDB, &seen, []fakeProcess{at(1, "db")}, "bank/ledger-0/db", "containerd://" + cid(1), "",
+		},
+		"the declared one of two": {
+			inDB, nil, []fakeProcess{at(0, "other"), at(1, "db")}, "bank/ledger-0/db", cid(1), "",
+		},
+		"not where nothing tells": {
+			ledger(), nil, []fakeProcess{at(0, "")}, "", "", "name is unknown until the API server reports it",
+		},
+		"not a declared one that may be another": {
+			inDB, &seen, []fakeProcess{at(1, "")}, "", "", "name is unknown until the API server reports it",
+		},
+		"not by another pod's mounts": {
+			ledger(), nil, []fakeProcess{foreign}, "", "", "name is unknown until the API server reports it",
+		},
+		"not one of two": {
+			ledger(), nil, []fakeProcess{at(0, "a"), at(1, "b")}, "", "", "listen in containers a, b",
+		},
+		"not a container other than the declared one": {
+			inDB, nil, []fakeProcess{at(0, "other")}, "", "", "server is listening in the cgroups",
+		},
+		"not with two servers in one container": {
+			ledger(), &seen, []fakeProcess{at(0, ""), postgres(200, 1, groupOf(0), 6000)}, "", "",
+			"2 postgresql servers listen in container",
+		},
+		"not when its server does not run": {ledger(), &seen, nil, "", "", "server is listening in the cgroups"},
+		"not by a pod uid that begins like the pod uid": {
+			ledger(func(d *state.Declared) { d.PodUID = podUID[:8] }), nil, []fakeProcess{at(0, "db")}, "", "",
+			"server is listening in the cgroups",
+		},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -278,6 +323,7 @@ func TestWithoutTheAPIServerAContainerIsNamedOnlyByWhatIsCertain(t *testing.T) {
 			if tt.seen != nil {
 				k.Remember(map[string]Seen{podUID: *tt.seen})
 			}
+
 			k.Declare([]state.Declared{tt.declared})
 			r := find(t, k)
 			if tt.refused != "" {
@@ -286,6 +332,7 @@ func TestWithoutTheAPIServerAContainerIsNamedOnlyByWhatIsCertain(t *testing.T) {
 				require.Contains(t, strings.Join(r.Unresolved, "\n"), tt.refused)
 				return
 			}
+
 			require.Len(t, r.Instances, 1)
 			in := r.Instances[0]
 			require.Equal(t, []string{tt.id, tt.cid}, []string{in.ID, in.ContainerID})

@@ -14,7 +14,8 @@ import (
 func TestMongoDBItselfHoldsItsLockInItsData(t *testing.T) {
 	for _, release := range []string{"7.0", "8"} {
 		data := t.TempDir()
-		s, err := dbserver.StartMongoDB(t.Context(), release, dbserver.Options{Dir: data, Address: "127.0.0.1", Port: int(dbserver.Port(t))})
+		s, err := dbserver.StartMongoDB(t.Context(), release,
+			dbserver.Options{Dir: data, Address: "127.0.0.1", Port: int(dbserver.Port(t))})
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, s.Stop()) })
 		dir, device, err := procFS{root: "/proc"}.dataDir(t.Context(), s.PID, state.MongoDB)

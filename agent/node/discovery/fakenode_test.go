@@ -131,6 +131,7 @@ func (n *fakeNode) buildGroups() {
 			procs["cgroup/"+c+dir] += ""
 		}
 	}
+
 	switch n.layout {
 	case "v2":
 		n.write("cgroup/cgroup.controllers", "cpuset cpu io memory pids\n")
@@ -143,6 +144,7 @@ func (n *fakeNode) buildGroups() {
 	case "hybrid":
 		n.write("cgroup/unified/cgroup.controllers", "\n")
 	}
+
 	for dir, text := range procs {
 		n.write(dir+"/cgroup.procs", text)
 	}
@@ -159,6 +161,7 @@ func (n *fakeNode) buildProcess(p fakeProcess) {
 	if p.start == 0 {
 		p.start = 1000 + p.pid
 	}
+
 	n.write(dir+"stat", fmt.Sprintf("%d (%s) S %d 1 1 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 %d 100 200\n", p.pid, comm, p.parent, p.start))
 	n.write(dir+"status", fmt.Sprintf("Name:\t%s\nFDSize:\t%d\nGroups:\t \n", comm, 64+p.plain))
 	n.write(dir+"cmdline", strings.Join(p.args, "\x00")+"\x00")
@@ -170,6 +173,7 @@ func (n *fakeNode) buildProcess(p fakeProcess) {
 	if n.layout != "v1" {
 		fmt.Fprintf(&cgroup, "0::%s\n", p.group)
 	}
+
 	n.write(dir+"cgroup", cgroup.String())
 	n.write(dir+"mountinfo", p.mounts)
 	n.buildSockets(dir, p)
@@ -179,13 +183,16 @@ func (n *fakeNode) buildProcess(p fakeProcess) {
 	for range p.plain {
 		next("/dev/null")
 	}
+
 	for _, name := range p.files {
 		next(name)
 	}
+
 	next("socket:[77]") // not a listener
 	for inode := range p.tcp {
 		next(fmt.Sprintf("socket:[%d]", inode))
 	}
+
 	for _, inode := range slices.Concat(p.inherited, p.local) {
 		next(fmt.Sprintf("socket:[%d]", inode))
 	}
@@ -194,11 +201,13 @@ func (n *fakeNode) buildProcess(p fakeProcess) {
 // buildSockets writes the tables of the process's network namespace.
 func (n *fakeNode) buildSockets(dir string, p fakeProcess) {
 	tcp := "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
-	tcp6, local := tcp, "Num       RefCount Protocol Flags    Type St Inode Path\n"
+	tcp6 := tcp
+	local := "Num       RefCount Protocol Flags    Type St Inode Path\n"
 	for _, other := range n.processes {
 		if other.netns != p.netns {
 			continue
 		}
+
 		for inode, port := range other.tcp {
 			// Odd inodes are IPv6.
 			if inode%2 == 1 {
@@ -207,10 +216,12 @@ func (n *fakeNode) buildSockets(dir string, p fakeProcess) {
 				tcp += fmt.Sprintf("   0: 0100007F:%04X 00000000:0000 0A 00000000:00000000 00:00000000 00000000   999        0 %d 1 0 100 0 0 10 0\n", port, inode)
 			}
 		}
+
 		for _, inode := range other.local {
 			local += fmt.Sprintf("0000000000000000: 00000002 00000000 00010000 0001 01 %d /run/server.sock\n", inode)
 		}
 	}
+
 	tcp += "   9: 0100007F:9999 0100007F:1538 01 00000000:00000000 00:00000000 00000000   999        0 77 1 0 100 0 0 10 0\n"
 	n.write(dir+"net/tcp", tcp)
 	n.write(dir+"net/tcp6", tcp6)

@@ -15,6 +15,7 @@ func (v *view) assignGatewayIDs() {
 		if !srv.engine.Gateway() {
 			continue
 		}
+
 		id := srv.cgroup.Path + ":" + string(srv.engine)
 		if ports := (&state.Instance{Engine: srv.engine, Ports: srv.ports}).ClientPorts(); len(ports) > 0 {
 			id += fmt.Sprint(":", ports[0])
@@ -22,7 +23,9 @@ func (v *view) assignGatewayIDs() {
 		if taken[id] {
 			id += fmt.Sprint(":", srv.pid)
 		}
-		v.ids[srv.pid], taken[id] = id, true
+
+		v.ids[srv.pid] = id
+		taken[id] = true
 	}
 }
 

@@ -33,10 +33,12 @@ func TestGatewayDoesNotChangeItsDatabase(t *testing.T) {
 				n := newFakeNode(t, "v2").add(postgres(100, 1, c.db, 5432), listener(90, 1, c.gateway, exe, 6432))
 				return Merge(scanPods(t, n, podWith(c.labels, nil, "postgres", "pooler")), instances(t, n)).Instances
 			}
-			want, all := scan("unknown")[0], scan("pgbouncer")
+			want := scan("unknown")[0]
+			all := scan("pgbouncer")
 			require.Len(t, all, 2)
 			i := slices.IndexFunc(all, func(in state.Instance) bool { return in.MonitoredOnly() })
-			gateway, db := all[i], all[1-i]
+			gateway := all[i]
+			db := all[1-i]
 			require.Equal(t, []any{want.ID, want.Name, want.PIDs, want.Cgroup.Shared == ""},
 				[]any{db.ID, db.Name, db.PIDs, db.Cgroup.Shared == ""})
 			require.Equal(t, c.gateway+":pgbouncer:6432", gateway.ID)
@@ -82,7 +84,8 @@ func TestClientPorts(t *testing.T) {
 
 func declaredProxy(executable string, port uint16) state.Declared {
 	return ledger(func(d *state.Declared) {
-		d.Engine, d.Gateway = state.MySQLGateway, state.GatewayProcess{Executable: executable, Port: port}
+		d.Engine = state.MySQLGateway
+		d.Gateway = state.GatewayProcess{Executable: executable, Port: port}
 	})
 }
 

@@ -36,7 +36,8 @@ func (s *Standalone) Remember(all []Identity) {
 
 // assignIDs sets the ID of each server.
 func (v *view) assignIDs() {
-	before, now := map[string][]Identity{}, map[string][]Identity{}
+	before := map[string][]Identity{}
+	now := map[string][]Identity{}
 	for _, id := range v.identities {
 		before[id.Cgroup] = append(before[id.Cgroup], id)
 		// A stopped service returns at the same path, and its servers can start in any order.
@@ -44,16 +45,20 @@ func (v *view) assignIDs() {
 			now[id.Cgroup] = nil
 		}
 	}
+
 	for _, srv := range v.servers {
 		if srv.engine.Gateway() {
 			continue
 		}
-		path, in := srv.cgroup.Path, state.Instance{Cgroup: srv.cgroup, Ports: srv.ports}
+		path := srv.cgroup.Path
+		in := state.Instance{Cgroup: srv.cgroup, Ports: srv.ports}
 		now[path] = append(now[path], Identity{
 			Cgroup: path, PID: srv.pid, Started: v.known[srv.pid].start, Engine: srv.engine, PortID: in.PortID(),
 		})
 	}
-	v.identities, v.ids = nil, map[int]string{}
+
+	v.identities = nil
+	v.ids = map[int]string{}
 	for path, servers := range now {
 		reserved := assignInCgroup(servers, before[path])
 		for _, s := range servers {
@@ -61,6 +66,7 @@ func (v *view) assignIDs() {
 		}
 		v.identities = append(append(v.identities, servers...), reserved...)
 	}
+
 	v.assignGatewayIDs()
 	slices.SortFunc(v.identities, func(a, b Identity) int { return cmp.Compare(a.ID, b.ID) })
 }
@@ -71,14 +77,17 @@ const maxReserved = 16
 // assignInCgroup sets the IDs of one cgroup's servers. It returns the identities of exited servers, which are
 // reserved for their restart.
 func assignInCgroup(servers, before []Identity) (reserved []Identity) {
-	taken, onPort := map[string]bool{}, map[string]int{}
+	taken := map[string]bool{}
+	onPort := map[string]int{}
 	for i := range servers {
 		s := &servers[i]
 		onPort[s.PortID]++
 		if k := slices.IndexFunc(before, func(b Identity) bool { return b.PID == s.PID && b.Started == s.Started }); k >= 0 {
-			s.ID, taken[before[k].ID] = before[k].ID, true
+			taken[before[k].ID] = true
+			s.ID = before[k].ID
 		}
 	}
+
 	free := func(b Identity) bool { return !taken[b.ID] && (b.ID == b.Cgroup || b.ID == b.PortID) }
 	for i := range servers {
 		s := &servers[i]
@@ -96,6 +105,7 @@ func assignInCgroup(servers, before []Identity) (reserved []Identity) {
 		}
 		taken[s.ID] = true
 	}
+
 	reserved = slices.DeleteFunc(before, func(b Identity) bool { return !free(b) })
 	return reserved[:min(len(reserved), maxReserved)]
 }

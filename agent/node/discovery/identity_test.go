@@ -37,6 +37,7 @@ func TestAServerKeepsItsIDWhileOthersComeAndGo(t *testing.T) {
 				s = NewStandalone(o)
 				s.Remember(saved)
 			}
+
 			r, err := s.Instances(t.Context())
 			require.NoError(t, err)
 			got := map[int]string{}

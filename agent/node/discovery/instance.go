@@ -91,14 +91,19 @@ func (v *view) family(srv server, whole bool) (*family, error) {
 			f.servers++
 		}
 	}
+
 	pids, err := v.membersWithoutHelpers("memory", path)
 	if vanished(err) {
 		return nil, err
 	}
-	f.pids, f.unreadable, f.members = pids, err, make(map[int]bool, len(pids))
+
+	f.pids = pids
+	f.unreadable = err
+	f.members = make(map[int]bool, len(pids))
 	for _, pid := range pids {
 		f.members[pid] = true
 	}
+
 	for range maxAncestors {
 		st, err := v.stat(f.top)
 		if err != nil || st.parent == 0 || !f.members[st.parent] {
@@ -138,6 +143,7 @@ func (f *family) partition() (own []int, shared string) {
 	if f.unreadable != nil {
 		return []int{f.srv.pid}, fmt.Sprintf("cannot list the processes in cgroup %q: %v", path, f.unreadable)
 	}
+
 	for _, pid := range f.pids {
 		if pid == 0 {
 			others = append(others, 0)
@@ -152,9 +158,11 @@ func (f *family) partition() (own []int, shared string) {
 			others = append(others, pid)
 		}
 	}
+
 	if !f.members[f.srv.pid] {
 		own = []int{f.srv.pid} // the server exited or changed its cgroup during the scan
 	}
+
 	switch {
 	case path == "/":
 		shared = "the server runs in the node's root cgroup: run it as a service or in a container"
@@ -267,6 +275,7 @@ func (f *family) ownsAll(controller, path string) bool {
 	if err != nil {
 		return false
 	}
+
 	found := false
 	for _, pid := range pids {
 		if pid == 0 {

@@ -86,6 +86,7 @@ func trimPod(obj any) (any, error) {
 	if !ok {
 		return obj, nil // a tombstone for a missed deletion
 	}
+
 	out := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Name: pod.Name, Namespace: pod.Namespace, UID: pod.UID,
 		ResourceVersion: pod.ResourceVersion, Labels: pod.Labels, DeletionTimestamp: pod.DeletionTimestamp,
@@ -95,9 +96,13 @@ func trimPod(obj any) (any, error) {
 			metav1.SetMetaDataAnnotation(&out.ObjectMeta, key, value)
 		}
 	}
-	out.Spec.NodeName, out.Spec.HostNetwork = pod.Spec.NodeName, pod.Spec.HostNetwork
-	out.Spec.PriorityClassName, out.OwnerReferences = pod.Spec.PriorityClassName, pod.OwnerReferences
-	out.Status.Phase, out.Status.QOSClass = pod.Status.Phase, pod.Status.QOSClass
+
+	out.Spec.NodeName = pod.Spec.NodeName
+	out.Spec.HostNetwork = pod.Spec.HostNetwork
+	out.Spec.PriorityClassName = pod.Spec.PriorityClassName
+	out.OwnerReferences = pod.OwnerReferences
+	out.Status.Phase = pod.Status.Phase
+	out.Status.QOSClass = pod.Status.QOSClass
 	out.Status.HostIP = pod.Status.HostIP
 	out.Status.HostIPs = pod.Status.HostIPs
 	for _, c := range pod.Spec.Containers {
@@ -106,6 +111,7 @@ func trimPod(obj any) (any, error) {
 			Name: c.Name, Command: c.Command, Args: c.Args, Resources: limits,
 		})
 	}
+
 	for _, st := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		out.Status.ContainerStatuses = append(out.Status.ContainerStatuses, corev1.ContainerStatus{
 			Name: st.Name, ContainerID: st.ContainerID,
@@ -138,20 +144,24 @@ func (k *Kubernetes) Instances(ctx context.Context) (Result, error) {
 	if unsynced != nil && len(declared) == 0 {
 		return Result{}, unsynced
 	}
+
 	k.scanner.mu.Lock()
 	defer k.scanner.mu.Unlock()
 	v, err := k.scanner.scan(ctx)
 	if err != nil {
 		return Result{}, err
 	}
+
 	out := Result{gatewayTexts: k.gatewayTexts()}
 	l := &podScan{view: v, declared: maps.Clone(declared), seen: make(map[string]Seen)}
 	if unsynced != nil {
 		v.problemf("only declared pods are listed: %v", unsynced)
 		out.Instances = k.withoutPods(l)
 	} else {
-		out.Instances, out.containers = k.withPods(l), k.containersOf(v.servers)
+		out.Instances = k.withPods(l)
+		out.containers = k.containersOf(v.servers)
 	}
+
 	k.remember(l.seen)
 	sortInstances(out.Instances)
 	slices.Sort(v.problems)
@@ -184,6 +194,7 @@ func (k *Kubernetes) withPods(l *podScan) []state.Instance {
 		if !ok || pod.Spec.NodeName != k.node {
 			continue
 		}
+
 		uids[pod.Namespace+"/"+pod.Name] = string(pod.UID)
 		in, err := k.resolvePod(l, pod)
 		if err != nil && !vanished(err) {
@@ -193,9 +204,11 @@ func (k *Kubernetes) withPods(l *podScan) []state.Instance {
 			out = append(out, *in)
 		}
 	}
+
 	for _, d := range l.declared {
 		if uid, ok := uids[d.Namespace+"/"+d.Pod]; ok {
-			l.problemf("pod %s/%s: policy %q declares UID %q, but the pod on this node has UID %q: the pod was recreated", d.Namespace, d.Pod, d.Policy, d.PodUID, uid)
+			l.problemf("pod %s/%s: policy %q declares UID %q, but the pod on this node has UID %q: the pod was recreated", d.Namespace,
+				d.Pod, d.Policy, d.PodUID, uid)
 		} else {
 			l.problemf("pod %s/%s: policy %q declares UID %q, but no such pod is on this node", d.Namespace, d.Pod, d.Policy, d.PodUID)
 		}
@@ -215,11 +228,13 @@ func (k *Kubernetes) resolvePod(l *podScan, pod *corev1.Pod) (*state.Instance, e
 	if d.Namespace != pod.Namespace || d.Pod != pod.Name {
 		return nil, fmt.Errorf("policy %q declares its UID %q under another name, %s/%s", d.Policy, d.PodUID, d.Namespace, d.Pod)
 	}
+
 	// Delete only after the name check, because the declaration may match a later pod.
 	delete(l.declared, d.PodUID)
 	if pod.Status.Phase != corev1.PodRunning {
 		return nil, fmt.Errorf("policy %q declares it, but its phase is %q, not Running", d.Policy, pod.Status.Phase)
 	}
+
 	in, err := k.resolveDeclared(l, pod, d)
 	if err != nil {
 		return nil, fmt.Errorf("declared by policy %q: %w", d.Policy, err)
@@ -233,10 +248,12 @@ func (k *Kubernetes) resolve(v *view, pod *corev1.Pod) (*state.Instance, error) 
 	if err != nil || !ok {
 		return nil, err
 	}
+
 	statuses, err := eligible(pod, "")
 	if err != nil {
 		return nil, err
 	}
+
 	srv, err := k.choose(v, pod, statuses, want)
 	if err != nil {
 		return nil, err
@@ -250,11 +267,17 @@ func describe(v *view, namespace, pod, uid string, e engine, srv placedServer) (
 	if err != nil {
 		return nil, err
 	}
-	in.Source, in.Engine = "kubernetes", e.name
+
+	in.Source = "kubernetes"
+	in.Engine = e.name
 	in.ClientPort = cmp.Or(e.declaredPort, in.ClientPort)
 	in.ID = namespace + "/" + pod + "/" + srv.container
-	in.Name, in.Namespace, in.Pod, in.Container = pod, namespace, pod, srv.container
-	in.PodUID, in.ContainerID = uid, srv.id
+	in.Name = pod
+	in.Namespace = namespace
+	in.Pod = pod
+	in.Container = srv.container
+	in.PodUID = uid
+	in.ContainerID = srv.id
 	// With the systemd driver, crun runs every container in a subgroup of its scope.
 	inSubgroup := strings.HasSuffix(srv.path, ".scope") && in.Cgroup.Path == srv.path+"/container"
 	if in.Cgroup.Shared == "" && Requested(in.Cgroup.Path) != srv.path && !inSubgroup {
@@ -298,7 +321,8 @@ func (k *Kubernetes) choose(v *view, pod *corev1.Pod, statuses []corev1.Containe
 			if slices.Contains(op.Containers, st.Name) {
 				return found[0], nil // a sidecar may run a temporary server, as during a backup
 			}
-			names, chosen = append(names, st.Name), found[0]
+			names = append(names, st.Name)
+			chosen = found[0]
 		} else {
 			reasons = append(reasons, fmt.Sprintf("container %q %s", st.Name, reason))
 		}
@@ -310,7 +334,9 @@ func (k *Kubernetes) choose(v *view, pod *corev1.Pod, statuses []corev1.Containe
 		if len(reasons) == 0 {
 			reasons = []string{"it has no containers yet"}
 		}
-		return placedServer{}, noServer{fmt.Sprintf("no %s server is listening in any container: %s", want.name, strings.Join(reasons, "; "))}
+		return placedServer{}, noServer{
+			fmt.Sprintf("no %s server is listening in any container: %s", want.name, strings.Join(reasons, "; ")),
+		}
 	}
 	return placedServer{}, severalContainers(names, want)
 }
@@ -327,7 +353,8 @@ func severalContainers(names []string, want engine) error {
 // eligible returns the containers that may run a pod's server. The declaration or, second, an annotation
 // can name one container. Otherwise all are eligible.
 func eligible(pod *corev1.Pod, declared string) ([]corev1.ContainerStatus, error) {
-	want, who := declared, "the policy"
+	want := declared
+	who := "the policy"
 	if want == "" {
 		var ok bool
 
@@ -354,6 +381,7 @@ func (k *Kubernetes) serversOf(v *view, pod *corev1.Pod, st corev1.ContainerStat
 	if st.State.Running == nil || st.ContainerID == "" {
 		return nil, "is not running"
 	}
+
 	paths, err := containerCgroups(pod, st.ContainerID, k.roots)
 	if err != nil {
 		return nil, "cannot be found: " + err.Error()
@@ -361,6 +389,7 @@ func (k *Kubernetes) serversOf(v *view, pod *corev1.Pod, st corev1.ContainerStat
 	if configured := k.specOf(st.ContainerID).CgroupPath; ContainerID(configured) != "" {
 		paths = append([]string{configured}, paths...)
 	}
+
 	var found []placedServer
 	var others []string
 	for _, srv := range v.servers {
@@ -376,6 +405,7 @@ func (k *Kubernetes) serversOf(v *view, pod *corev1.Pod, st corev1.ContainerStat
 			others = append(others, srv.executable)
 		}
 	}
+
 	if len(others) > 0 {
 		return found, "runs " + strings.Join(others, ", ")
 	}

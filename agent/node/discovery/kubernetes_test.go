@@ -137,13 +137,16 @@ func TestDeclarationFields(t *testing.T) {
 		labels, annotations map[string]string
 		want                state.Engine
 	}{
-		"an annotation":           {nil, engine("mysql"), state.MySQL},
-		"an annotation first":     {named("postgresql"), engine("redis"), state.Redis},
-		"the name postgres":       {named("postgres"), nil, state.PostgreSQL},
-		"the name mariadb":        {named("mariadb"), nil, state.MariaDB},
-		"the name redis":          {named("redis"), nil, state.Redis},
-		"CloudNativePG":           {map[string]string{"cnpg.io/cluster": "x", "cnpg.io/podRole": "instance"}, nil, state.PostgreSQL},
-		"Crunchy":                 {map[string]string{"postgres-operator.crunchydata.com/cluster": "x", "postgres-operator.crunchydata.com/data": "postgres"}, nil, state.PostgreSQL},
+		"an annotation":       {nil, engine("mysql"), state.MySQL},
+		"an annotation first": {named("postgresql"), engine("redis"), state.Redis},
+		"the name postgres":   {named("postgres"), nil, state.PostgreSQL},
+		"the name mariadb":    {named("mariadb"), nil, state.MariaDB},
+		"the name redis":      {named("redis"), nil, state.Redis},
+		"CloudNativePG":       {map[string]string{"cnpg.io/cluster": "x", "cnpg.io/podRole": "instance"}, nil, state.PostgreSQL},
+		"Crunchy": {
+			map[string]string{"postgres-operator.crunchydata.com/cluster": "x", "postgres-operator.crunchydata.com/data": "postgres"}, nil,
+			state.PostgreSQL,
+		},
 		"Percona XtraDB":          {map[string]string{nameLabel: "percona-xtradb-cluster", componentLabel: "pxc"}, nil, state.MySQL},
 		"Oracle's operator":       {map[string]string{"mysql.oracle.com/cluster": "x", "component": "mysqld"}, nil, state.MySQL},
 		"a Redis operator":        {map[string]string{"redis_setup_type": "cluster"}, nil, state.Redis},
@@ -191,17 +194,29 @@ func TestAnUnclearPodIsReportedAndNotListed(t *testing.T) {
 		processes []fakeProcess
 		want      string
 	}{
-		"an unknown engine":             {podWith(named("postgresql"), map[string]string{engineAnnotation: "postgres"}, "db"), one, "must be one of postgresql, opengauss, kingbase, tdsql-pg, mysql"},
-		"a container without an engine": {podWith(nil, map[string]string{containerAnnotation: "db"}, "db"), one, "set annotation mooring.dev/engine"},
-		"a container that is not there": {podWith(nil, map[string]string{engineAnnotation: "postgresql", containerAnnotation: "x"}, "db"), one, `names container "x": the pod has db`},
-		"two containers":                {podWith(nil, engine, "a", "b"), two, "listen in containers a, b: name one"},
-		"two servers in a container":    {podWith(nil, engine, "a"), append(one, postgres(200, 1, groupOf(0), 5433)), "2 postgresql servers listen"},
-		"another engine's server":       {podWith(nil, engine, "a"), []fakeProcess{redis}, `container "a" runs redis-server`},
-		"a server that does not listen": {podWith(nil, engine, "a"), []fakeProcess{child(100, 1, groupOf(0), "/bin/postgres")}, "no supported server that is listening"},
-		"no cgroup":                     {podWith(nil, engine, "a"), nil, "no cgroup at any known path"},
-		"a container not running":       {waiting, one, "is not running"},
-		"a container id that is none":   {odd, one, "is not runtime://id"},
-		"no containers":                 {podWith(nil, engine), one, "no containers yet"},
+		"an unknown engine": {
+			podWith(named("postgresql"), map[string]string{engineAnnotation: "postgres"}, "db"), one,
+			"must be one of postgresql, opengauss, kingbase, tdsql-pg, mysql",
+		},
+		"a container without an engine": {
+			podWith(nil, map[string]string{containerAnnotation: "db"}, "db"), one, "set annotation mooring.dev/engine",
+		},
+		"a container that is not there": {
+			podWith(nil, map[string]string{engineAnnotation: "postgresql", containerAnnotation: "x"}, "db"), one,
+			`names container "x": the pod has db`,
+		},
+		"two containers": {podWith(nil, engine, "a", "b"), two, "listen in containers a, b: name one"},
+		"two servers in a container": {
+			podWith(nil, engine, "a"), append(one, postgres(200, 1, groupOf(0), 5433)), "2 postgresql servers listen",
+		},
+		"another engine's server": {podWith(nil, engine, "a"), []fakeProcess{redis}, `container "a" runs redis-server`},
+		"a server that does not listen": {
+			podWith(nil, engine, "a"), []fakeProcess{child(100, 1, groupOf(0), "/bin/postgres")}, "no supported server that is listening",
+		},
+		"no cgroup":                   {podWith(nil, engine, "a"), nil, "no cgroup at any known path"},
+		"a container not running":     {waiting, one, "is not running"},
+		"a container id that is none": {odd, one, "is not runtime://id"},
+		"no containers":               {podWith(nil, engine), one, "no containers yet"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -229,16 +244,22 @@ func TestASecondServerInAContainerMakesItShared(t *testing.T) {
 }
 
 func TestAServerBelowItsContainersCgroupIsNotTouched(t *testing.T) {
-	in := only(t, scanPods(t, newFakeNode(t, "v2").add(postgres(100, 1, groupOf(0)+"/container", 5432)), podWith(named("postgresql"), nil, "db")))
+	in := only(t,
+		scanPods(t, newFakeNode(t, "v2").add(postgres(100, 1, groupOf(0)+"/container", 5432)), podWith(named("postgresql"), nil, "db")))
 	require.Equal(t, groupOf(0)+"/container", in.Cgroup.Path)
 	require.Contains(t, in.Cgroup.Shared, "below the container's cgroup")
 }
 
 func TestPodsThatDoNotRunHereAreLeftOut(t *testing.T) {
-	elsewhere, done, pending := podWith(named("postgresql"), nil, "db"), podWith(named("postgresql"), nil, "db"), podWith(named("postgresql"), nil, "db")
-	elsewhere.Name, elsewhere.Spec.NodeName = "a", "node-2"
-	done.Name, done.Status.Phase = "b", corev1.PodSucceeded
-	pending.Name, pending.Status.Phase = "c", corev1.PodPending
+	elsewhere := podWith(named("postgresql"), nil, "db")
+	done := podWith(named("postgresql"), nil, "db")
+	pending := podWith(named("postgresql"), nil, "db")
+	elsewhere.Name = "a"
+	elsewhere.Spec.NodeName = "node-2"
+	done.Name = "b"
+	done.Status.Phase = corev1.PodSucceeded
+	pending.Name = "c"
+	pending.Status.Phase = corev1.PodPending
 	r := scanPods(t, newFakeNode(t, "v2").add(postgres(100, 1, groupOf(0), 5432)), elsewhere, done, pending)
 	require.Empty(t, r.Instances)
 	require.Empty(t, r.Unresolved)
@@ -315,7 +336,8 @@ func TestMergeListsNoCgroupTwice(t *testing.T) {
 		postgres(100, 1, groupOf(0), 5432), postgres(200, 1, unit, 5433),
 		fakeProcess{pid: 300, parent: 1, group: "/x", exe: "/usr/bin/java", tcp: map[uint64]uint16{8: 80}})
 	bad := podWith(nil, map[string]string{engineAnnotation: "oracle"}, "db")
-	bad.Name, bad.UID = "other", types.UID("other")
+	bad.Name = "other"
+	bad.UID = types.UID("other")
 	k8s := scanPods(t, n, podWith(named("postgresql"), nil, "db"), bad)
 	alone := instances(t, n)
 	require.Equal(t, []string{groupOf(0), unit}, ids(alone))

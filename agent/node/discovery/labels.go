@@ -33,6 +33,7 @@ func declaredEngine(pod *corev1.Pod) (engine, bool, error) {
 		e, known := engineNamed(name)
 		return e, known, nil
 	}
+
 	if name, ok := pod.Annotations[containerAnnotation]; ok {
 		return engine{}, false, fmt.Errorf("annotation %s is %q but the engine is unknown: set annotation %s to one of %s",
 			containerAnnotation, name, engineAnnotation, engineNames())

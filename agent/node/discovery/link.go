@@ -34,6 +34,7 @@ func findPeer(host, inner *os.File) (int, error) {
 	if err := unix.Setns(int(inner.Fd()), unix.CLONE_NEWNET); err != nil {
 		return 0, fmt.Errorf("enter network namespace: %w", err)
 	}
+
 	links, err := netlink.LinkList()
 	if err != nil {
 		return 0, fmt.Errorf("list links of network namespace: %w", err)
@@ -41,10 +42,12 @@ func findPeer(host, inner *os.File) (int, error) {
 	if err := unix.Setns(int(host.Fd()), unix.CLONE_NEWNET); err != nil {
 		return 0, fmt.Errorf("enter the host's network namespace: %w", err)
 	}
+
 	innerID, err := netlink.GetNetNsIdByFd(int(inner.Fd()))
 	if err != nil {
 		return 0, fmt.Errorf("get id of network namespace: %w", err)
 	}
+
 	var found []int
 	for _, link := range links {
 		if _, ok := link.(*netlink.Veth); !ok {
@@ -54,6 +57,7 @@ func findPeer(host, inner *os.File) (int, error) {
 			found = append(found, link.Attrs().ParentIndex)
 		}
 	}
+
 	if len(found) != 1 {
 		return 0, nil
 	}

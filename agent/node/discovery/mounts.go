@@ -46,6 +46,7 @@ func containerInSources(sources []string, uid string) string {
 		if strings.Count(source, before) != 1 {
 			continue
 		}
+
 		_, rest, _ := strings.Cut(source, before)
 		elems := strings.Split(rest, "/")
 		if len(elems) != 3 || elems[0] != "containers" || !isPathElement(elems[1]) {

@@ -21,6 +21,7 @@ func (k *Kubernetes) containersOf(servers []server) map[string]podContainer {
 	if len(wanted) == 0 {
 		return nil
 	}
+
 	found := map[string]podContainer{}
 	for _, obj := range k.informer.GetStore().List() {
 		pod, ok := obj.(*corev1.Pod)
@@ -44,13 +45,17 @@ func namePods(instances []state.Instance, containers map[string]podContainer) {
 	for i := range instances {
 		in := &instances[i]
 		if c, ok := containers[ContainerID(in.Cgroup.Path)]; ok && in.Pod == "" {
-			in.Name, in.Namespace, in.Pod, in.Container = c.pod+nameSuffix(in.Engine), c.namespace, c.pod, c.container
+			in.Name = c.pod + nameSuffix(in.Engine)
+			in.Namespace = c.namespace
+			in.Pod = c.pod
+			in.Container = c.container
 			named = append(named, in)
 		}
 		if !in.Engine.Gateway() {
 			servers[[2]string{in.Namespace, in.Pod}]++
 		}
 	}
+
 	for _, in := range named {
 		if servers[[2]string{in.Namespace, in.Pod}] > 1 && !in.Engine.Gateway() {
 			in.Name += "/" + in.Container

@@ -9,8 +9,10 @@ import (
 )
 
 func TestEveryServerInAPodIsNamedAfterIt(t *testing.T) {
-	main, sidecar := postgres(100, 1, groupOf(0), 27017), postgres(200, 1, groupOf(1), 6379)
-	main.exe, sidecar.exe = "/usr/bin/mongod", "/usr/bin/redis-server"
+	main := postgres(100, 1, groupOf(0), 27017)
+	sidecar := postgres(200, 1, groupOf(1), 6379)
+	main.exe = "/usr/bin/mongod"
+	sidecar.exe = "/usr/bin/redis-server"
 	for name, c := range map[string]struct {
 		labels    map[string]string
 		processes []fakeProcess
@@ -45,9 +47,11 @@ func TestTheOperatorsContainerIsPreferred(t *testing.T) {
 }
 
 func TestTheDataOfOceanBaseIsWhereItsBlockFileIs(t *testing.T) {
-	n, p := newFakeNode(t, "v2"), postgres(100, 1, unit, 2881)
+	n := newFakeNode(t, "v2")
+	p := postgres(100, 1, unit, 2881)
 	n.write("data-file/sstable/block_file", "")
-	p.exe, p.files = "/home/admin/oceanbase/bin/observer", []string{n.dir + "/data-file/sstable/block_file"}
+	p.exe = "/home/admin/oceanbase/bin/observer"
+	p.files = []string{n.dir + "/data-file/sstable/block_file"}
 	in := only(t, instances(t, n.add(p)))
 	require.Equal(t, state.OceanBase, in.Engine)
 	require.Equal(t, n.dir+"/data-file/sstable", in.DataDir)

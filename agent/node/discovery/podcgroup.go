@@ -17,10 +17,12 @@ func containerCgroups(pod *corev1.Pod, containerID string, roots []string) ([]st
 	if !ok || !isPathElement(id) {
 		return nil, fmt.Errorf("container id %q is not runtime://id", containerID)
 	}
+
 	uid := podCgroupUID(pod)
 	if !isPathElement(uid) {
 		return nil, fmt.Errorf("pod uid %q cannot be part of a cgroup path", uid)
 	}
+
 	var out []string
 	for _, root := range append([]string{"/"}, roots...) {
 		for _, level := range qosLevels(pod.Status.QOSClass) {
@@ -112,6 +114,7 @@ func podDirs(root, level, uid string) []string {
 	if level != "" {
 		names = append(names, level)
 	}
+
 	names = append(names, "pod"+strings.ReplaceAll(uid, "-", "_"))
 	dirs = append(dirs, slicePath(root, names))
 	if root != "/" {

@@ -23,8 +23,12 @@ type cgroupForm struct {
 }
 
 func cgroupForms() []cgroupForm {
-	g, b, e := corev1.PodQOSGuaranteed, corev1.PodQOSBurstable, corev1.PodQOSBestEffort
-	pod, slice, kubelet := "pod"+podUID, "pod"+podUIDSlice+".slice", []string{"/kubelet"}
+	g := corev1.PodQOSGuaranteed
+	b := corev1.PodQOSBurstable
+	e := corev1.PodQOSBestEffort
+	pod := "pod" + podUID
+	slice := "pod" + podUIDSlice + ".slice"
+	kubelet := []string{"/kubelet"}
 	return []cgroupForm{
 		{"cgroupfs guaranteed", "containerd", g, "/kubepods/" + pod + "/" + hexID, nil},
 		{"cgroupfs burstable", "containerd", b, "/kubepods/burstable/" + pod + "/" + hexID, nil},
@@ -33,16 +37,47 @@ func cgroupForms() []cgroupForm {
 		{"cgroupfs CRI-O", "cri-o", b, "/kubepods/burstable/" + pod + "/crio-" + hexID, nil},
 		{"cgroupfs below a kubelet root", "containerd", b, "/kubelet/kubepods/burstable/" + pod + "/" + hexID, kubelet},
 		{"systemd guaranteed", "containerd", g, "/kubepods.slice/kubepods-" + slice + "/cri-containerd-" + hexID + ".scope", nil},
-		{"systemd burstable", "containerd", b, "/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-" + slice + "/cri-containerd-" + hexID + ".scope", nil},
-		{"systemd best effort", "containerd", e, "/kubepods.slice/kubepods-besteffort.slice/kubepods-besteffort-" + slice + "/cri-containerd-" + hexID + ".scope", nil},
-		{"systemd CRI-O", "cri-o", b, "/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-" + slice + "/crio-" + hexID + ".scope", nil},
-		{"systemd docker", "docker", b, "/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-" + slice + "/docker-" + hexID + ".scope", nil},
-		{"systemd asked for, and containerd makes directories (v1)", "containerd", b, "/system.slice/containerd.service/kubepods-burstable-" + slice + ":cri-containerd:" + hexID, nil},
-		{"systemd asked for, and containerd makes directories (v2)", "containerd", g, "/system.slice/kubepods-" + slice + ":cri-containerd:" + hexID, nil},
-		{"systemd asked for below a kubelet root, and not made", "containerd", e, "/kubelet-kubepods-besteffort-" + slice + ":cri-containerd:" + hexID, kubelet},
-		{"systemd below a kubelet root", "containerd", b, "/kubelet.slice/kubelet-kubepods.slice/kubelet-kubepods-burstable.slice/kubelet-kubepods-burstable-" + slice + "/cri-containerd-" + hexID + ".scope", kubelet},
-		{"systemd below a node container", "containerd", g, "/docker/node/kubelet.slice/kubelet-kubepods.slice/kubelet-kubepods-" + slice + "/cri-containerd-" + hexID + ".scope", []string{"/docker/node/kubelet"}},
-		{"systemd below a plain directory", "containerd", g, "/node/kubepods.slice/kubepods-" + slice + "/cri-containerd-" + hexID + ".scope", []string{"node/"}},
+		{
+			"systemd burstable", "containerd", b,
+			"/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-" + slice + "/cri-containerd-" + hexID + ".scope", nil,
+		},
+		{
+			"systemd best effort", "containerd", e,
+			"/kubepods.slice/kubepods-besteffort.slice/kubepods-besteffort-" + slice + "/cri-containerd-" + hexID + ".scope", nil,
+		},
+		{
+			"systemd CRI-O", "cri-o", b,
+			"/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-" + slice + "/crio-" + hexID + ".scope", nil,
+		},
+		{
+			"systemd docker", "docker", b,
+			"/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-" + slice + "/docker-" + hexID + ".scope", nil,
+		},
+		{
+			"systemd asked for, and containerd makes directories (v1)", "containerd", b,
+			"/system.slice/containerd.service/kubepods-burstable-" + slice + ":cri-containerd:" + hexID, nil,
+		},
+		{
+			"systemd asked for, and containerd makes directories (v2)", "containerd", g,
+			"/system.slice/kubepods-" + slice + ":cri-containerd:" + hexID, nil,
+		},
+		{
+			"systemd asked for below a kubelet root, and not made", "containerd", e,
+			"/kubelet-kubepods-besteffort-" + slice + ":cri-containerd:" + hexID, kubelet,
+		},
+		{
+			"systemd below a kubelet root", "containerd", b,
+			"/kubelet.slice/kubelet-kubepods.slice/kubelet-kubepods-burstable.slice/kubelet-kubepods-burstable-" + slice +
+				"/cri-containerd-" + hexID + ".scope", kubelet,
+		},
+		{
+			"systemd below a node container", "containerd", g, "/docker/node/kubelet.slice/kubelet-kubepods.slice/kubelet-kubepods-" +
+				slice + "/cri-containerd-" + hexID + ".scope", []string{"/docker/node/kubelet"},
+		},
+		{
+			"systemd below a plain directory", "containerd", g,
+			"/node/kubepods.slice/kubepods-" + slice + "/cri-containerd-" + hexID + ".scope", []string{"node/"},
+		},
 	}
 }
 
@@ -69,7 +104,9 @@ func TestCgroupNameAloneDoesNotIdentifyAPod(t *testing.T) {
 }
 
 func TestAStaticPodIsFoundByItsHash(t *testing.T) {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "mirror", Annotations: map[string]string{hashAnnotation: "abc", mirrorAnnotation: "abc"}}}
+	pod := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{UID: "mirror", Annotations: map[string]string{hashAnnotation: "abc", mirrorAnnotation: "abc"}},
+	}
 	paths, err := containerCgroups(pod, "containerd://"+hexID, nil)
 	require.NoError(t, err)
 	require.Contains(t, paths, "/kubepods/burstable/podabc/"+hexID)

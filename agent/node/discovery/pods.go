@@ -69,6 +69,7 @@ func (o Options) withDefaults() Options {
 	if o.HostPID == 0 {
 		o.HostPID = 1
 	}
+
 	if o.PeerLink == nil {
 		o.PeerLink = peerLink(o.ProcRoot, o.HostPID)
 	}
@@ -92,11 +93,13 @@ func Merge(k8s, standalone Result) Result {
 		taken[key{in.Cgroup.Version, in.Cgroup.Path, in.Engine.Gateway()}] = true
 		out.Instances = append(out.Instances, in)
 	}
+
 	for _, in := range standalone.Instances {
 		if !taken[key{in.Cgroup.Version, in.Cgroup.Path, in.Engine.Gateway()}] {
 			out.Instances = append(out.Instances, in)
 		}
 	}
+
 	namePods(out.Instances, k8s.containers)
 	addGatewayTexts(out.Instances, k8s.gatewayTexts)
 	sortInstances(out.Instances)

@@ -40,13 +40,16 @@ func (s realServer) start(t *testing.T, cgroup string) int {
 	require.NoError(t, err)
 	defer fd.Close()
 	cmd := exec.Command(s.args[0], s.args[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = "/", os.Stdout, os.Stderr
+	cmd.Dir = "/"
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		UseCgroupFD: true, CgroupFD: int(fd.Fd()), Credential: credential(t, s.user), Setpgid: true,
 	}
 	if s.ownNet {
 		cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWNET
 	}
+
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()
@@ -86,7 +89,8 @@ func ownedDir(t *testing.T, path, name string) {
 func command(t *testing.T, name string, args ...string) {
 	t.Helper()
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Dir, cmd.SysProcAttr = "/", &syscall.SysProcAttr{Credential: credential(t, name)}
+	cmd.Dir = "/"
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: credential(t, name)}
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 }
@@ -134,7 +138,8 @@ func TestRealServersAreFound(t *testing.T) {
 	device := state.Device{Major: unix.Major(scratch.Dev), Minor: unix.Minor(scratch.Dev)}
 
 	t.Run("PostgreSQL in a network namespace of its own", func(t *testing.T) {
-		bin, data := "/usr/lib/postgresql/15/bin/", "/scratch/pg"
+		bin := "/usr/lib/postgresql/15/bin/"
+		data := "/scratch/pg"
 		ownedDir(t, data, "postgres")
 		command(t, "postgres", bin+"initdb", "--no-sync", "-D", data, "-A", "trust")
 		pid := realServer{user: "postgres", ownNet: true, args: []string{bin + "postgres", "-D", data, "-p", "5433",
@@ -154,7 +159,8 @@ func TestRealServersAreFound(t *testing.T) {
 		ownedDir(t, data, "mysql")
 		command(t, "mysql", "mariadb-install-db", "--no-defaults", "--datadir="+data, "--skip-test-db")
 		shell := realServer{user: "mysql", ownNet: true, args: []string{"/bin/sh", "-c",
-			"mariadbd --no-defaults --datadir=" + data + " --socket=" + data + "/sock --port=3307 --bind-address=0.0.0.0; exit $?"}}.start(t, "pods-my")
+			"mariadbd --no-defaults --datadir=" + data + " --socket=" + data +
+				"/sock --port=3307 --bind-address=0.0.0.0; exit $?"}}.start(t, "pods-my")
 		in := instanceIn(t, s, "pods-my")
 		require.Equal(t, state.MariaDB, in.Engine)
 		require.Equal(t, []uint16{3307}, in.Ports)
@@ -172,7 +178,10 @@ func TestRealServersAreFound(t *testing.T) {
 
 	t.Run("Redis in the host's network, whose program has another name", func(t *testing.T) {
 		ownedDir(t, "/scratch/redis", "redis")
-		realServer{user: "redis", args: []string{"/usr/bin/redis-server", "--port", "6380", "--dir", "/scratch/redis", "--save", ""}}.start(t, "pods-redis")
+		realServer{
+			user: "redis",
+			args: []string{"/usr/bin/redis-server", "--port", "6380", "--dir", "/scratch/redis", "--save", ""},
+		}.start(t, "pods-redis")
 		in := instanceIn(t, s, "pods-redis")
 		require.Equal(t, state.Redis, in.Engine)
 		require.Equal(t, []uint16{6380}, in.Ports)
@@ -184,7 +193,8 @@ func TestRealServersAreFound(t *testing.T) {
 
 func TestALinkBetweenTwoPodsIsNoHostLink(t *testing.T) {
 	sleep := realServer{user: "root", ownNet: true, args: []string{"/bin/sleep", "600"}}
-	one, two := sleep.start(t, "pods-one"), sleep.start(t, "pods-two")
+	one := sleep.start(t, "pods-one")
+	two := sleep.start(t, "pods-two")
 	addVeth(t, "between", one)
 	outer, err := netlink.LinkByName("between")
 	require.NoError(t, err)
@@ -206,6 +216,7 @@ func TestALinkBetweenTwoPodsIsNoHostLink(t *testing.T) {
 			require.Zero(t, index)
 		}
 	}
+
 	tasks, err := filepath.Glob("/proc/self/task/*/ns/net")
 	require.NoError(t, err)
 	for _, task := range append(tasks, "/proc/self/ns/net") {

@@ -40,7 +40,10 @@ func (p procFS) list() (all []processEntry, err error) {
 
 // appendProcesses parses a sequence of struct linux_dirent64.
 func appendProcesses(all []processEntry, entries []byte) []processEntry {
-	const lengthAt, nameAt = 16, 19
+	const (
+		lengthAt = 16
+		nameAt   = 19
+	)
 	for len(entries) > 0 {
 		length := binary.NativeEndian.Uint16(entries[lengthAt:])
 		if pid, err := strconv.Atoi(unix.ByteSliceToString(entries[nameAt:length])); err == nil {
@@ -53,7 +56,10 @@ func appendProcesses(all []processEntry, entries []byte) []processEntry {
 
 // cpuTime returns how long all threads of a process have run, or 0 if that is unknown. It opens no file.
 func cpuTime(pid int) time.Duration {
-	const typeBits, scheduler = 3, 2 // make_process_cpuclock in include/linux/posix-timers.h
+	const (
+		typeBits  = 3
+		scheduler = 2
+	) // make_process_cpuclock in include/linux/posix-timers.h
 	var t unix.Timespec
 	if unix.ClockGettime(^int32(pid)<<typeBits|scheduler, &t) != nil {
 		return 0

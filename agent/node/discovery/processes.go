@@ -46,6 +46,7 @@ func (v *view) readProcesses() error {
 	if err != nil {
 		return err
 	}
+
 	v.scans++
 	for _, e := range entries {
 		if err := v.ctx.Err(); err != nil {
@@ -53,26 +54,32 @@ func (v *view) readProcesses() error {
 		}
 		v.updateProcess(e)
 	}
+
 	for pid, p := range v.table {
 		if p.scan != v.scans {
 			v.forgetProcess(pid)
 		}
 	}
+
 	denied := 0
 	v.processes = make([]userProcess, 0, len(entries))
 	for _, e := range entries {
 		p := v.table[e.pid]
 		if p.parent != nil && p.parent.executable == "" {
-			p.stat, p.parent, p.worker = nil, nil, false
+			p.stat = nil
+			p.parent = nil
+			p.worker = false
 			v.readProcess(e.pid, p)
 		}
 		if p.denied {
 			denied++
 		}
+
 		if p.executable != "" {
 			v.processes = append(v.processes, userProcess{pid: e.pid, executable: p.executable})
 		}
 	}
+
 	if denied > 0 {
 		v.problemf("could not inspect %d of %d processes, which may be databases: the agent needs root and CAP_SYS_PTRACE",
 			denied, len(entries))
@@ -87,10 +94,12 @@ func (v *view) updateProcess(e processEntry) {
 		p = &knownProcess{inode: e.inode}
 		v.table[e.pid] = p
 	}
+
 	p.scan = v.scans
 	if p.worker {
 		return
 	}
+
 	// The clock comes first, so that the next scan sees whatever happens during this one.
 	before := p.cpuTime
 	if v.incremental {
@@ -104,10 +113,15 @@ func (v *view) updateProcess(e processEntry) {
 func (v *view) readProcess(pid int, p *knownProcess) {
 	name, err := v.proc.executable(v.ctx, pid)
 	if v.full || name != p.executable {
-		p.stat, p.parent = nil, nil
+		p.stat = nil
+		p.parent = nil
 	}
+
 	delete(v.listening, p.netns)
-	p.executable, p.denied, p.netns, p.data = name, errors.Is(err, fs.ErrPermission), 0, nil
+	p.executable = name
+	p.denied = errors.Is(err, fs.ErrPermission)
+	p.netns = 0
+	p.data = nil
 	if err != nil && !vanished(err) {
 		p.cpuTime = 0 // the next scan tries again
 	}
@@ -134,12 +148,14 @@ func (v *view) stat(pid int) (procStat, error) {
 	if st, ok := v.stats[pid]; ok {
 		return st, nil
 	}
+
 	st, err := v.proc.stat(pid)
 	if err != nil {
 		return st, err
 	}
 	if parent := v.table[st.parent]; p != nil && parent != nil && parent.executable != "" {
-		p.stat, p.parent = new(st), parent
+		p.stat = new(st)
+		p.parent = parent
 	} else {
 		v.stats[pid] = st
 	}

@@ -40,7 +40,8 @@ func TestTheNextScanSeesEachChangeAndSkipsTheRest(t *testing.T) {
 	self, err := os.Executable()
 	require.NoError(t, err)
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", `read line; exec "$0" -test.run "$1"`, self, t.Name())
-	cmd.Env, cmd.SysProcAttr = []string{scriptedVariable + "=1"}, &unix.SysProcAttr{Cloneflags: unix.CLONE_NEWNET}
+	cmd.Env = []string{scriptedVariable + "=1"}
+	cmd.SysProcAttr = &unix.SysProcAttr{Cloneflags: unix.CLONE_NEWNET}
 	orders, err := cmd.StdinPipe()
 	require.NoError(t, err)
 	answers, err := cmd.StdoutPipe()
@@ -78,7 +79,9 @@ func TestTheNextScanSeesEachChangeAndSkipsTheRest(t *testing.T) {
 	}
 
 	impostor := s.table[pid]
-	impostor.inode, impostor.executable, impostor.worker = impostor.inode+1, "former", true
+	impostor.inode = impostor.inode + 1
+	impostor.executable = "former"
+	impostor.worker = true
 	require.Equal(t, []uint16{7002}, ports(), "the PID was reused")
 
 	require.NoError(t, orders.Close())

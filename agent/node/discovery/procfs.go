@@ -50,11 +50,13 @@ func (p procFS) dataDir(ctx context.Context, pid int, engine state.Engine) (stri
 		}
 		return dir, device, err
 	}
+
 	one := process.Process{Pid: int32(pid)}
 	dir, err := one.CwdWithContext(ctx)
 	if err != nil {
 		return "", state.Device{}, fmt.Errorf("read working directory: %w", err)
 	}
+
 	var st unix.Statx_t
 	err = unix.Statx(unix.AT_FDCWD, p.path(pid, "cwd"), unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st)
 	if err != nil {
@@ -81,10 +83,12 @@ func (p procFS) lockedDir(pid int, lock string, stores bool) (string, state.Devi
 		if err != nil || filepath.Base(name) != lock {
 			continue
 		}
+
 		found := filepath.Dir(name)
 		if !stores {
 			return lockDevice(found, link)
 		}
+
 		held[found] = link
 		for other := range held {
 			if dir := min(found, other); found != other && isAtOrBelow(max(found, other), dir) {
@@ -126,18 +130,22 @@ func (p procFS) stat(pid int) (procStat, error) {
 // parseStat parses "pid (comm) state ppid …" (see proc(5)). comm may contain spaces and parentheses, so
 // it ends at the last parenthesis.
 func parseStat(data []byte) (procStat, error) {
-	open, end := bytes.IndexByte(data, '('), bytes.LastIndexByte(data, ')')
+	open := bytes.IndexByte(data, '(')
+	end := bytes.LastIndexByte(data, ')')
 	if open < 0 || end < open {
 		return procStat{}, fmt.Errorf("stat line %q has no name", data)
 	}
+
 	fields := bytes.Fields(data[end+1:])
 	if len(fields) < 20 {
 		return procStat{}, fmt.Errorf("stat line %q is too short", data)
 	}
+
 	parent, err := strconv.Atoi(string(fields[1]))
 	if err != nil {
 		return procStat{}, fmt.Errorf("parent in stat line: %w", err)
 	}
+
 	start, err := strconv.ParseUint(string(fields[19]), 10, 64)
 	if err != nil {
 		return procStat{}, fmt.Errorf("start time in stat line: %w", err)

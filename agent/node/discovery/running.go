@@ -37,6 +37,7 @@ func (k *Kubernetes) Running() []Running {
 		if !ok || pod.Status.Phase != corev1.PodRunning && pod.Status.Phase != corev1.PodPending {
 			continue
 		}
+
 		owner := cmp.Or(metav1.GetControllerOfNoCopy(pod), &metav1.OwnerReference{})
 		all = append(all, Running{
 			Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID), Controller: string(owner.UID), System: isSystem(pod),

@@ -127,7 +127,8 @@ func (s *scanner) scan(ctx context.Context) (*view, error) {
 		links: make(map[uint64]int),
 	}
 	if !s.incremental || time.Since(s.lastFull) >= fullScanInterval {
-		v.full, s.lastFull = true, time.Now()
+		v.full = true
+		s.lastFull = time.Now()
 		clear(s.listening)
 		clear(s.exclusive)
 	}
@@ -224,7 +225,8 @@ func (v *view) readLink(srv server, known socketCache) int {
 	}
 
 	if err == nil {
-		known.interfaces, known.linkChanges = interfaces, v.linkChanges
+		known.interfaces = interfaces
+		known.linkChanges = v.linkChanges
 		v.known[srv.pid] = known
 	} else if !vanished(err) {
 		v.problemf("process %d (%s): find its network link: %v", srv.pid, srv.executable, err)

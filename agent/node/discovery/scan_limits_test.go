@@ -13,7 +13,8 @@ import (
 
 func TestACommandLineWithoutEndIsNotReadToItsEnd(t *testing.T) {
 	p := postgres(100, 1, unit, 6379)
-	p.exe, p.args = "/usr/bin/redis-server", []string{"redis-server"}
+	p.exe = "/usr/bin/redis-server"
+	p.args = []string{"redis-server"}
 	n := newFakeNode(t, "v2").add(p)
 	o := n.options()
 	require.NoError(t, os.Truncate(filepath.Join(o.ProcRoot, "100/cmdline"), 1<<40))
@@ -29,7 +30,8 @@ func TestProcessesWithManyFilesKeepNoServerFromBeingFound(t *testing.T) {
 	}
 	n.add(postgres(200, 1, unit, 5432))
 	s := NewStandalone(n.options())
-	s.scanner.budget, s.scanner.laterBudget = 250, 250
+	s.scanner.budget = 250
+	s.scanner.laterBudget = 250
 	scan := func() Result {
 		r, err := s.Instances(t.Context())
 		require.NoError(t, err)

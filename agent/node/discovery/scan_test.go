@@ -34,7 +34,8 @@ func TestWorkerIsReadAgainOnlyIfItsPIDIsReusedOrItsServerExits(t *testing.T) {
 
 func TestSharedScanReadsProcessesOnce(t *testing.T) {
 	n := newFakeNode(t, "v2").add(postgres(100, 1, unit, 5432))
-	s, shared := newScanner(n.options()), WithSharedScan(t.Context())
+	s := newScanner(n.options())
+	shared := WithSharedScan(t.Context())
 	first, err := s.scan(shared)
 	require.NoError(t, err)
 	first.problemf("only for the first source")

@@ -32,10 +32,12 @@ func (k *Kubernetes) searchFor(d state.Declared, uid string) (search, error) {
 	if !isPathElement(uid) {
 		return search{}, fmt.Errorf("pod uid %q cannot be part of a cgroup path", uid)
 	}
+
 	e.declaredPort = d.Gateway.Port
 	if d.Gateway.Executable != "" {
 		e.Executables = []string{d.Gateway.Executable}
 	}
+
 	s := search{declared: d, engine: e, uid: uid, container: d.Container, last: k.Seen()[d.PodUID]}
 	if d.Container == "" {
 		// The previous container was also chosen because it was the only match.
@@ -52,6 +54,7 @@ func (k *Kubernetes) search(v *view, s search) (placedServer, error) {
 			dirs = append(dirs, podDirs(root, level, s.uid)...)
 		}
 	}
+
 	containers := make(map[string][]placedServer)
 	for _, srv := range v.servers {
 		at := Requested(srv.cgroup.Path)
@@ -63,6 +66,7 @@ func (k *Kubernetes) search(v *view, s search) (placedServer, error) {
 		p := placedServer{server: srv, path: path.Join(dirs[i], leaf), id: idOfLeaf(leaf)}
 		containers[p.path] = append(containers[p.path], p)
 	}
+
 	var chosen []placedServer
 	for _, servers := range containers {
 		servers = v.withoutNewcomers(servers)
@@ -121,12 +125,16 @@ func (s search) only(chosen []placedServer) (placedServer, error) {
 	case 1:
 		return chosen[0], nil
 	case 0:
-		return placedServer{}, noServer{fmt.Sprintf("no %s server is listening in the cgroups of the pod with UID %q", s.engine.name, s.uid)}
+		return placedServer{}, noServer{
+			fmt.Sprintf("no %s server is listening in the cgroups of the pod with UID %q", s.engine.name, s.uid),
+		}
 	}
+
 	var names []string
 	for _, p := range chosen {
 		names = append(names, p.container)
 	}
+
 	slices.Sort(names)
 	return placedServer{}, severalContainers(names, s.engine)
 }

@@ -14,7 +14,10 @@ import (
 )
 
 func TestSecretsAreReadByNameOnly(t *testing.T) {
-	client := fake.NewClientset(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "login"}, Data: map[string][]byte{"password": []byte("hunter2")}})
+	client := fake.NewClientset(&corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "login"},
+		Data:       map[string][]byte{"password": []byte("hunter2")},
+	})
 	s := NewSecrets(func(namespace string) SecretClient { return client.CoreV1().Secrets(namespace) })
 	data, err := s.Get(t.Context(), "shop", "login")
 	require.NoError(t, err)

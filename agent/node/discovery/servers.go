@@ -65,14 +65,17 @@ func (v *view) findServers() error {
 		if err := v.ctx.Err(); err != nil {
 			return err
 		}
+
 		name, ok := engineOf[p.pid]
 		if !ok {
 			continue
 		}
+
 		st, err := v.stat(p.pid)
 		if err != nil || engineOf[st.parent] == name && !v.isSupervised(name, st.parent, engineOf) {
 			continue
 		}
+
 		c := &candidate{userProcess: p, engine: name, start: st.start, known: last[p.pid]}
 		current, err := v.isCurrent(c)
 		switch {
@@ -84,9 +87,11 @@ func (v *view) findServers() error {
 			pending = append(pending, c)
 		}
 	}
+
 	if err := v.inspectAll(pending); err != nil {
 		return err
 	}
+
 	v.dropGatewayWorkers()
 	slices.SortFunc(v.servers, func(a, b server) int { return cmp.Compare(a.pid, b.pid) })
 	return nil
@@ -158,13 +163,15 @@ func (v *view) inspectAll(pending []*candidate) error {
 			v.failed(c, err)
 		}
 	}
+
 	pending = slices.DeleteFunc(pending, func(c *candidate) bool { return c.rank < 0 })
 	slices.SortStableFunc(pending, func(a, b *candidate) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.known.inspection, b.known.inspection), cmp.Compare(a.slots, b.slots))
 	})
 	left := v.budget
 	v.budget = v.laterBudget
-	waiting, cut := 0, 0
+	waiting := 0
+	cut := 0
 	for _, c := range pending {
 		if err := v.ctx.Err(); err != nil {
 			return err
@@ -181,14 +188,17 @@ func (v *view) inspectAll(pending []*candidate) error {
 		}
 		v.accept(c)
 	}
+
 	for _, k := range v.known {
 		if k.truncated && !k.listens() {
 			cut++
 		}
 	}
 	if waiting > 0 {
-		v.problemf("%d processes that may be databases are deferred to later scans because there are too many open files to inspect", waiting)
+		v.problemf(
+			"%d processes that may be databases are deferred to later scans because there are too many open files to inspect", waiting)
 	}
+
 	if cut > 0 {
 		v.problemf("%d processes may be databases and have no listening socket among their first %d open files", cut, maxDescriptors)
 	}
@@ -201,7 +211,9 @@ func (v *view) prioritize(c *candidate) error {
 	if err != nil {
 		return err
 	}
-	c.slots, c.rank = min(slots, maxDescriptors), 1
+
+	c.slots = min(slots, maxDescriptors)
+	c.rank = 1
 	if c.known.listens() {
 		c.rank = 2
 	} else if v.hasPriority != nil {
@@ -223,14 +235,17 @@ func (v *view) inspect(c *candidate) (read int, err error) {
 	if err != nil {
 		return 0, err
 	}
+
 	locals, err := v.unixListenersIn(c.netns, c.pid)
 	if err != nil {
 		return 0, err
 	}
+
 	v.inspections++
 	k := socketCache{start: c.start, netns: c.netns, inodes: all.inodes, locals: locals, inspection: v.inspections}
 	if len(all.inodes)+len(locals) > 0 {
-		own, complete := make(map[uint64]bool), false
+		own := make(map[uint64]bool)
+		complete := false
 		read, complete, err = v.proc.sockets(c.pid, maxDescriptors, func(inode uint64) bool {
 			if _, ok := all.ports[inode]; ok {
 				own[inode] = true
@@ -242,8 +257,11 @@ func (v *view) inspect(c *candidate) (read int, err error) {
 		if err != nil {
 			return read, err
 		}
-		k.sockets, k.truncated = slices.Sorted(maps.Keys(own)), !complete
+
+		k.sockets = slices.Sorted(maps.Keys(own))
+		k.truncated = !complete
 	}
+
 	c.known = k
 	return read, nil
 }

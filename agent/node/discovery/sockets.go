@@ -21,12 +21,14 @@ func (p procFS) tcpListeners(pid int) (*listeners, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	l := &listeners{ports: make(map[uint64]uint16)}
 	for _, s := range sockets {
 		if s.Inode != 0 {
 			l.ports[s.Inode] = s.Local.Port()
 		}
 	}
+
 	l.inodes = slices.Sorted(maps.Keys(l.ports))
 	return l, nil
 }

@@ -23,11 +23,13 @@ func (s *Standalone) Instances(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+
 	var out Result
 	for _, srv := range v.servers {
 		if srv.engine.Traits().Generic {
 			continue // without its declaration, its client port is unknown
 		}
+
 		in, err := v.instance(srv, false)
 		if err != nil {
 			if !vanished(err) {
@@ -35,15 +37,19 @@ func (s *Standalone) Instances(ctx context.Context) (Result, error) {
 			}
 			continue
 		}
+
 		in.Source = "standalone"
-		in.ID, in.Name = v.ids[srv.pid], displayName(srv.cgroup.Path)+nameSuffix(srv.engine)
+		in.ID = v.ids[srv.pid]
+		in.Name = displayName(srv.cgroup.Path) + nameSuffix(srv.engine)
 		out.Instances = append(out.Instances, in)
 	}
+
 	sortInstances(out.Instances)
 	out.UnknownListeners = v.unknownListeners()
 	if err := ctx.Err(); err != nil {
 		return Result{}, err
 	}
+
 	slices.Sort(v.problems)
 	out.Unresolved = v.problems
 	return out, nil

@@ -116,18 +116,21 @@ func TestTheDataOfTiKVIsWhereItHoldsItsLock(t *testing.T) {
 		"nothing that says so": {[]string{"store/LOCK", "store2/LOCK", "store/db/000012.sst"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n, p := newFakeNode(t, "v2"), postgres(100, 1, unit, 20160)
+			n := newFakeNode(t, "v2")
+			p := postgres(100, 1, unit, 20160)
 			p.exe = "/tikv-server"
 			for _, name := range c.open {
 				n.write(name, "")
 				p.files = append(p.files, n.dir+"/"+name)
 			}
+
 			in := only(t, instances(t, n.add(p)))
 			if c.want == "" {
 				require.Empty(t, in.DataDir, "not the working directory, which may be the root")
 				require.Zero(t, in.DataDevice)
 				return
 			}
+
 			require.Equal(t, n.dir+"/"+c.want, in.DataDir)
 			require.NotZero(t, in.DataDevice)
 		})
@@ -135,9 +138,11 @@ func TestTheDataOfTiKVIsWhereItHoldsItsLock(t *testing.T) {
 }
 
 func TestTheDataOfMongoDBIsWhereItHoldsItsLock(t *testing.T) {
-	n, p := newFakeNode(t, "v2"), postgres(100, 1, unit, 27017)
+	n := newFakeNode(t, "v2")
+	p := postgres(100, 1, unit, 27017)
 	n.write("db/mongod.lock", "")
-	p.exe, p.files = "/usr/bin/mongod", []string{n.dir + "/db/mongod.lock"}
+	p.exe = "/usr/bin/mongod"
+	p.files = []string{n.dir + "/db/mongod.lock"}
 	in := only(t, instances(t, n.add(p)))
 	require.Equal(t, n.dir+"/db", in.DataDir)
 	require.NotZero(t, in.DataDevice)
@@ -148,16 +153,21 @@ func TestNonServersAreNotListed(t *testing.T) {
 	sentinel.exe = "/usr/bin/redis-server"
 	sentinel.args = []string{"/usr/bin/redis-sentinel *:26379 [sentinel]"}
 	ofValkey := sentinel
-	ofValkey.exe, ofValkey.args = "/usr/bin/valkey-check-rdb", []string{"valkey-sentinel *:26379"}
+	ofValkey.exe = "/usr/bin/valkey-check-rdb"
+	ofValkey.args = []string{"valkey-sentinel *:26379"}
 	asOption := sentinel
 	asOption.args = []string{"redis-server", "/etc/sentinel.conf", "--sentinel"}
 	tests := map[string]struct {
 		process fakeProcess
 		unknown int
 	}{
-		"a server's program that does not listen":   {child(100, 1, unit, "/usr/lib/postgresql/15/bin/postgres"), 0},
-		"an unknown program that listens":           {fakeProcess{pid: 100, parent: 1, group: unit, exe: "/usr/sbin/nginx", tcp: map[uint64]uint16{8: 80, 9: 443}}, 1},
-		"a program that only looks like a server":   {fakeProcess{pid: 100, parent: 1, group: unit, exe: "/usr/bin/postgres_exporter", tcp: map[uint64]uint16{8: 9187}}, 1},
+		"a server's program that does not listen": {child(100, 1, unit, "/usr/lib/postgresql/15/bin/postgres"), 0},
+		"an unknown program that listens": {
+			fakeProcess{pid: 100, parent: 1, group: unit, exe: "/usr/sbin/nginx", tcp: map[uint64]uint16{8: 80, 9: 443}}, 1,
+		},
+		"a program that only looks like a server": {
+			fakeProcess{pid: 100, parent: 1, group: unit, exe: "/usr/bin/postgres_exporter", tcp: map[uint64]uint16{8: 9187}}, 1,
+		},
 		"a sentinel that set its title":             {sentinel, 1},
 		"a sentinel started with an option":         {asOption, 1},
 		"a sentinel of Valkey":                      {ofValkey, 1},
@@ -174,7 +184,8 @@ func TestNonServersAreNotListed(t *testing.T) {
 
 func TestAServerWithTCPOffIsAnInstanceWithoutPorts(t *testing.T) {
 	p := postgres(100, 1, unit, 0)
-	p.tcp, p.local = nil, []uint64{500}
+	p.tcp = nil
+	p.local = []uint64{500}
 	in := only(t, instances(t, newFakeNode(t, "v2").add(p)))
 	require.Equal(t, []uint16{}, in.Ports)
 }
@@ -235,7 +246,8 @@ func TestSharedCgroupNamesOtherProcesses(t *testing.T) {
 
 func TestSeveralServersInOneCgroupAreToldApart(t *testing.T) {
 	local := postgres(120, 1, unit, 0)
-	local.tcp, local.local = nil, []uint64{500}
+	local.tcp = nil
+	local.local = []uint64{500}
 	twin := postgres(130, 1, unit, 5433)
 	twin.netns = podNS
 	r := instances(t, newFakeNode(t, "v2").add(
@@ -268,6 +280,7 @@ func TestEveryHierarchyIsUnderstood(t *testing.T) {
 			if version == 2 {
 				dir = filepath.Join(n.dir, "cgroup", unit)
 			}
+
 			var st unix.Stat_t
 			require.NoError(t, unix.Stat(dir, &st))
 			want := state.Cgroup{Version: version, Path: unit, ID: st.Ino}
@@ -322,7 +335,8 @@ func TestScanSkipsExitedProcesses(t *testing.T) {
 func TestAScanFailsWhereNothingCanBeKnown(t *testing.T) {
 	n := newFakeNode(t, "v2")
 	opts := n.options()
-	noProc, noCgroup := opts, opts
+	noProc := opts
+	noCgroup := opts
 	noProc.HostPID = 4711
 	_, err := NewStandalone(noProc).Instances(t.Context())
 	require.ErrorContains(t, err, "host's network namespace from process 4711 ")
@@ -363,7 +377,9 @@ func TestAServerUnderAPidUsedAgainIsLookedAtAnew(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []uint16{5432}, only(t, r).Ports)
 
-	n.processes[1].start, n.processes[1].tcp, n.processes[2].tcp = 9999, other.tcp, db.tcp
+	n.processes[1].start = 9999
+	n.processes[1].tcp = other.tcp
+	n.processes[2].tcp = db.tcp
 	n.build()
 	r, err = s.Instances(t.Context())
 	require.NoError(t, err)
@@ -383,6 +399,7 @@ func TestConcurrentScansAgree(t *testing.T) {
 			results <- ids(r)
 		}()
 	}
+
 	for range cap(results) {
 		require.Equal(t, []string{unit}, <-results)
 	}

@@ -74,6 +74,7 @@ func (v *view) unownedSockets() map[uint64]uint64 {
 			ours[inode] = true
 		}
 	}
+
 	pending := make(map[uint64]uint64)
 	owners := make(map[uint64]int)
 	for netns, l := range v.listening {
@@ -88,6 +89,7 @@ func (v *view) unownedSockets() map[uint64]uint64 {
 			}
 		}
 	}
+
 	v.sweep.owners = owners
 	return pending
 }

@@ -28,6 +28,7 @@ func TestConcurrentExecutors(t *testing.T) {
 			require.ErrorAs(t, err, &held)
 			require.Equal(t, HeldError{Target: "/a", ID: "f", Kind: "resize", Instance: "db"}, *held)
 		}
+
 		require.Equal(t, map[string]string{"/a": "f /a", "/b": "original /b"}, w.files)
 		require.NoError(t, settings.Apply(t.Context(), writes("s", "/b"), false), "what nobody holds")
 		require.NoError(t, faults.Undo(writes("f", "/a")))

@@ -79,6 +79,7 @@ func (e *Executor) Apply(ctx context.Context, op *change.Operation, keep bool) e
 	if err := e.check(op); err != nil {
 		return err
 	}
+
 	// Claim the targets before reading their original state, which is not stable while another executor
 	// changes them.
 	release, err := e.claim(op)
@@ -89,9 +90,11 @@ func (e *Executor) Apply(ctx context.Context, op *change.Operation, keep bool) e
 	if err := e.prepare(op); err != nil {
 		return err
 	}
+
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("apply %q (nothing was changed): %w", op.ID, err)
 	}
+
 	h := &openOperation{op: op}
 	if err := e.record(h); err != nil {
 		return fmt.Errorf("apply %q (nothing was changed): %w", op.ID, err)
@@ -102,6 +105,7 @@ func (e *Executor) Apply(ctx context.Context, op *change.Operation, keep bool) e
 		}
 		return fmt.Errorf("apply %q (all changes were rolled back): %w", op.ID, err)
 	}
+
 	if keep {
 		return nil
 	}
@@ -119,6 +123,7 @@ func (e *Executor) applyAll(ctx context.Context, h *openOperation) (tried int, e
 			return i + 1, err
 		}
 	}
+
 	for _, c := range h.op.Changes {
 		err := e.call("verify", c, func(h change.Handler, c change.Change) error {
 			if v, ok := h.(change.Verifier); ok {
@@ -157,6 +162,7 @@ func (e *Executor) Undo(op *change.Operation) error {
 	} else if !h.finished {
 		return e.revert(h, len(h.op.Changes))
 	}
+
 	// The journal may have no record of a closed or finished operation.
 	if err := e.record(h); err != nil {
 		return fmt.Errorf("roll back %q (nothing was changed): %w", op.ID, err)
@@ -206,16 +212,19 @@ func (e *Executor) check(op *change.Operation) error {
 	if err := op.Validate(); err != nil {
 		return err
 	}
+
 	e.closeFinished()
 	if e.openOps[op.ID] != nil {
 		return fmt.Errorf("operation %q is already open: roll it back first", op.ID)
 	}
+
 	taken := map[string]*openOperation{}
 	for _, h := range e.openOps {
 		for _, c := range h.op.Changes {
 			taken[c.Target()] = h
 		}
 	}
+
 	for _, c := range op.Changes {
 		if e.handlers[c.Class] == nil {
 			return fmt.Errorf("operation %q: no handler for class %q", op.ID, c.Class)
@@ -238,10 +247,14 @@ func (e *Executor) record(h *openOperation) error {
 	if err != nil {
 		return err
 	}
-	h.op, h.finished, h.err = op, false, nil
+
+	h.op = op
+	h.finished = false
+	h.err = nil
 	e.openOps[op.ID] = h
 	if err := e.journal.Append(op.ID, data); err != nil {
-		h.finished, h.err = true, err
+		h.finished = true
+		h.err = err
 		return fmt.Errorf("write to journal: %w", err)
 	}
 	return nil
@@ -258,6 +271,7 @@ func (e *Executor) revert(h *openOperation, n int) error {
 			errs = append(errs, err)
 		}
 	}
+
 	if len(errs) > 0 {
 		return fmt.Errorf("roll back %q: %w: %w", h.op.ID, ErrOpen, errors.Join(errs...))
 	}

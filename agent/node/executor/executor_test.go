@@ -63,7 +63,8 @@ func TestApplyThatFails(t *testing.T) {
 		e := w.executor()
 		op := writes("x", "/a", "/b")
 		err := e.Apply(t.Context(), op, false)
-		require.EqualError(t, err, `apply "x": apply /b: broken; the rollback also failed: roll back "x": operation is still open: revert /b: broken`)
+		require.EqualError(t, err,
+			`apply "x": apply /b: broken; the rollback also failed: roll back "x": operation is still open: revert /b: broken`)
 		require.ErrorIs(t, err, ErrOpen)
 		require.Equal(t, map[string]string{"/a": "original /a", "/b": "x /b"}, w.files)
 		require.Len(t, w.open(), 1)
@@ -113,14 +114,17 @@ func TestRefusals(t *testing.T) {
 		op   *change.Operation
 		want string
 	}{
-		"no id":            {with(func(op *change.Operation) { op.ID = "" }), "operation has no ID"},
-		"no boot id":       {with(func(op *change.Operation) { op.BootID = "" }), "operation has no boot ID"},
-		"no changes":       {with(func(op *change.Operation) { op.Changes = nil }), "operation has no changes"},
-		"unknown class":    {with(func(op *change.Operation) { op.Changes[0].Class = "odd" }), `unknown class "odd"`},
-		"no data":          {with(func(op *change.Operation) { op.Changes[0].File = nil }), "does not match its class"},
-		"other data":       {with(func(op *change.Operation) { op.Changes[0].Class = change.Net }), "does not match its class"},
-		"relative path":    {with(func(op *change.Operation) { op.Changes[0].File.Path = "a" }), `path "a" is not absolute`},
-		"no handler":       {with(func(op *change.Operation) { op.Changes[0] = change.Change{Class: change.Net, Net: &change.NetRule{}} }), `no handler for class "net"`},
+		"no id":         {with(func(op *change.Operation) { op.ID = "" }), "operation has no ID"},
+		"no boot id":    {with(func(op *change.Operation) { op.BootID = "" }), "operation has no boot ID"},
+		"no changes":    {with(func(op *change.Operation) { op.Changes = nil }), "operation has no changes"},
+		"unknown class": {with(func(op *change.Operation) { op.Changes[0].Class = "odd" }), `unknown class "odd"`},
+		"no data":       {with(func(op *change.Operation) { op.Changes[0].File = nil }), "does not match its class"},
+		"other data":    {with(func(op *change.Operation) { op.Changes[0].Class = change.Net }), "does not match its class"},
+		"relative path": {with(func(op *change.Operation) { op.Changes[0].File.Path = "a" }), `path "a" is not absolute`},
+		"no handler": {
+			with(func(op *change.Operation) { op.Changes[0] = change.Change{Class: change.Net, Net: &change.NetRule{}} }),
+			`no handler for class "net"`,
+		},
 		"value not utf-8":  {with(func(op *change.Operation) { op.Changes[0].File.New = "\xff" }), "cannot be encoded without loss"},
 		"meta is not json": {with(func(op *change.Operation) { op.Meta = []byte("{") }), `encode operation "x"`},
 	} {
@@ -131,6 +135,7 @@ func TestRefusals(t *testing.T) {
 			require.Equal(t, "original /a", w.files["/a"])
 		})
 	}
+
 	t.Run("an operation that is open is not applied again over its own effect", func(t *testing.T) {
 		w := newWorld("/a")
 		e := w.executor()

@@ -60,6 +60,7 @@ func (w *world) do(call string, effect func()) error {
 		effect()
 		runtime.Goexit()
 	}
+
 	effect()
 	return nil
 }

@@ -63,6 +63,7 @@ func (s *scenario) play(t *rapid.T, w *world, e *Executor, op *change.Operation,
 	case !crashed && !errors.Is(err, ErrOpen):
 		require.Equal(t, before, w.files, "what was reported as undone is undone")
 	}
+
 	if !crashed && (done && s.keep || errors.Is(err, ErrOpen) && s.retry) {
 		var uerr error
 		uerr, crashed = run(func() error { return e.Undo(op) })
@@ -71,17 +72,20 @@ func (s *scenario) play(t *rapid.T, w *world, e *Executor, op *change.Operation,
 			require.NotContains(t, w.records, op.ID)
 		}
 	}
+
 	for crashed || s.restart {
 		s.restart = false
 		e = w.executor()
 		_, crashed = run(func() error { _, err := e.Recover(w.open(), boot); return err })
 	}
+
 	w.step = func(string) outcome { return works }
 	for _, h := range e.openOps {
 		if !h.finished {
 			require.NoError(t, e.Undo(h.op))
 		}
 	}
+
 	e.closeFinished()
 	require.Empty(t, w.records)
 	require.Empty(t, e.openOps)
@@ -104,7 +108,8 @@ func TestNeverHalf(t *testing.T) {
 		for i := range rapid.IntRange(1, 6).Draw(t, "operations") {
 			s := drawScenario(t)
 			op := writes(string(rune('k'+i)), s.targets...)
-			before, after := maps.Clone(w.files), maps.Clone(w.files)
+			before := maps.Clone(w.files)
+			after := maps.Clone(w.files)
 			for _, c := range op.Changes {
 				after[c.File.Path] = c.File.New
 			}

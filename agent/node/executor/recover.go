@@ -24,6 +24,7 @@ func (e *Executor) Recover(records [][]byte, bootID string) (undone []*change.Op
 			errs = append(errs, fmt.Errorf("skipped journal record %d: %w", i, err))
 			continue
 		}
+
 		h := &openOperation{op: op, rebooted: op.BootID != bootID}
 		e.openOps[op.ID] = h
 		// A conflicting claim can only come from another recovered record, and both are reverted.

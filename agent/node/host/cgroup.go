@@ -16,12 +16,14 @@ func (h *Host) Open(in *state.Instance) (*cgroup.Group, error) {
 	if in.Cgroup.Version == 2 {
 		paths = map[string]string{"": in.Cgroup.Path}
 	}
+
 	g, err := h.Cgroups().Open(paths)
 	if err != nil {
 		return nil, fmt.Errorf("open cgroup %s: %w", in.Cgroup.Path, err)
 	}
 	if g.ID() != in.Cgroup.ID {
-		return nil, fmt.Errorf("%w: %s was recreated after the instance was discovered; retry in %v", cgroup.ErrGone, in.Cgroup.Path, 5*time.Second)
+		return nil, fmt.Errorf("%w: %s was recreated after the instance was discovered; retry in %v", cgroup.ErrGone, in.Cgroup.Path,
+			5*time.Second)
 	}
 	return g, nil
 }

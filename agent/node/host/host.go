@@ -98,6 +98,7 @@ func (h *Host) ProcessBytes(pid int, keys ...string) (bytes int64, err error) {
 	if err != nil {
 		return 0, nil
 	}
+
 	for line := range strings.Lines(string(b)) {
 		if f := strings.Fields(line); len(f) == 3 && slices.Contains(keys, f[0]) {
 			kib, err := strconv.ParseInt(f[1], 10, 64)

@@ -37,6 +37,7 @@ func ConfinedTo(nodes []state.Node, in *state.InstanceStatus, r state.Resources)
 	if errors.Join(errNodes, errCPUs) != nil || on.Len() == 0 || on.Len() > 1 && in.Declared.OneNode() {
 		return numa.CPUSet{}, false
 	}
+
 	known := 0
 	for _, n := range nodes {
 		if !on.Contains(n.ID) {

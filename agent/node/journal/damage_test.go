@@ -45,10 +45,12 @@ func TestAFileCutAtAnyByteKeepsTheCompleteRecords(t *testing.T) {
 			}
 			boundary = boundary || cut == end
 		}
+
 		want := []Record{}
 		if whole > 0 {
 			want = after[whole-1]
 		}
+
 		j, dir := openFile(t, file[:cut])
 		got, err := j.Records()
 		require.NoError(t, err)
@@ -68,6 +70,7 @@ func TestAFileCutAtAnyByteKeepsTheCompleteRecords(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, file[:cut], b, "what was found is kept as it was")
 		}
+
 		require.NoError(t, j.Append("next", []byte("n")))
 		require.NoError(t, j.Close())
 		again := mustOpen(t, dir)
@@ -87,6 +90,7 @@ func TestAFlippedBitCostsAtMostOneLine(t *testing.T) {
 		for bit/8 >= ends[line] {
 			line++
 		}
+
 		got, bad := parse(flipped)
 		require.NotZero(t, bad, "bit %d", bit)
 		want := append(append([]entry{}, entries[:line]...), entries[line+1:]...)
@@ -103,7 +107,8 @@ func TestDamage(t *testing.T) {
 		j, dir := openFile(t, append(bytes.Clone(file), "rubbish"...))
 		kept := asideFiles(t, dir)
 		require.Len(t, kept, 1)
-		require.Equal(t, "the journal was damaged (unreadable sections: 1), open records recovered: 2; the damaged file is saved as "+kept[0], j.Damage())
+		require.Equal(t, "the journal was damaged (unreadable sections: 1), open records recovered: 2; the damaged file is saved as "+
+			kept[0], j.Damage())
 	})
 	t.Run("a file of zeros has no records", func(t *testing.T) {
 		j, _ := openFile(t, make([]byte, 4096))
@@ -140,6 +145,7 @@ func FuzzParse(f *testing.F) {
 		if unreadable == 0 {
 			require.Equal(t, string(data), string(again), "a sound file is what its entries write")
 		}
+
 		back, bad := parse(again)
 		require.Zero(t, bad)
 		require.Equal(t, entries, back)

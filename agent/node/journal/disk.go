@@ -88,11 +88,13 @@ func (j *Journal) rewrite() error {
 	for _, r := range j.open {
 		b = appendLine(b, entry{op: opOpen, id: r.ID, data: r.Data})
 	}
+
 	temp := filepath.Join(j.dir, "journal.new")
 	f, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|os.O_APPEND, 0o600)
 	if err != nil {
 		return fmt.Errorf("make new journal: %w", err)
 	}
+
 	err = j.disk.write(f, b)
 	if err == nil {
 		err = j.disk.sync(f)
@@ -102,6 +104,7 @@ func (j *Journal) rewrite() error {
 		// On some file systems, a rename can take effect although it returns an error.
 		j.needsRewrite = j.needsRewrite || err != nil
 	}
+
 	if err != nil {
 		return errors.Join(fmt.Errorf("write new journal: %w", err), f.Close(), os.Remove(temp))
 	}
@@ -109,9 +112,12 @@ func (j *Journal) rewrite() error {
 		// Ignore the error: the new file has all open records.
 		_ = j.file.Close()
 	}
-	j.file, j.size = f, int64(len(b))
+
+	j.file = f
+	j.size = int64(len(b))
 	j.retryAt = max(compactAt, 4*j.size)
-	j.needsRewrite, j.needsDirSync = false, true
+	j.needsRewrite = false
+	j.needsDirSync = true
 	return j.syncRename()
 }
 

@@ -59,7 +59,8 @@ func TestBadDisk(t *testing.T) {
 		{"write"}, {"sync"}, {"write", "truncate"}, {"sync", "truncate"}, {"write", "sync", "truncate", "rename"},
 	} {
 		t.Run("an append that fails leaves nothing behind once the disk works again", func(t *testing.T) {
-			dir, calls := t.TempDir(), map[string]bool{}
+			dir := t.TempDir()
+			calls := map[string]bool{}
 			j, err := open(dir, failing(calls))
 			require.NoError(t, err)
 			require.NoError(t, j.Append("a", []byte("1")))
@@ -105,7 +106,8 @@ func TestBadDisk(t *testing.T) {
 		require.NoError(t, j.Close())
 	})
 	t.Run("a compaction that fails leaves the old file in use", func(t *testing.T) {
-		dir, calls := t.TempDir(), map[string]bool{}
+		dir := t.TempDir()
+		calls := map[string]bool{}
 		j, err := open(dir, failing(calls))
 		require.NoError(t, err)
 		require.NoError(t, j.Append("a", []byte("1")))
@@ -118,7 +120,8 @@ func TestBadDisk(t *testing.T) {
 		require.Equal(t, []string{"a=1", "b=1"}, ids(t, mustOpen(t, dir)))
 	})
 	t.Run("nothing is written while the name of a new file is not durable", func(t *testing.T) {
-		dir, calls := t.TempDir(), map[string]bool{"sync": true}
+		dir := t.TempDir()
+		calls := map[string]bool{"sync": true}
 		j, err := open(dir, failing(calls))
 		require.NoError(t, err)
 		require.Error(t, j.Append("a", nil))
@@ -173,6 +176,7 @@ func TestModel(t *testing.T) {
 				require.NoError(t, err)
 				require.Empty(t, j.Damage())
 			}
+
 			got, err := j.Records()
 			require.NoError(t, err)
 			require.Equal(t, len(model), len(got))

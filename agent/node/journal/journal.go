@@ -81,6 +81,7 @@ func (j *Journal) load(writable bool) error {
 		j.needsRewrite = true
 		return nil
 	}
+
 	werr := j.rewrite()
 	if werr == nil || j.needsDirSync {
 		return nil
@@ -91,6 +92,7 @@ func (j *Journal) load(writable bool) error {
 		j.needsRewrite = true
 		return nil
 	}
+
 	// The disk may be full. Continue with the old file, which is intact.
 	f, err := os.OpenFile(j.path(), os.O_WRONLY|os.O_APPEND, 0)
 	if isFailure(err) {
@@ -100,7 +102,9 @@ func (j *Journal) load(writable bool) error {
 	if err != nil {
 		return fmt.Errorf("open journal: %w", err)
 	}
-	j.file, j.size = f, int64(len(data))
+
+	j.file = f
+	j.size = int64(len(data))
 	return nil
 }
 
@@ -134,9 +138,11 @@ func (j *Journal) Done(id string) error {
 		// A failed Append may have left a line on disk.
 		err = j.ready()
 	}
+
 	if err != nil {
 		return fmt.Errorf("close %q in journal: %w", id, err)
 	}
+
 	j.open = remove(j.open, id)
 	return nil
 }
@@ -175,6 +181,7 @@ func (j *Journal) write(e entry) error {
 	if err := j.ready(); err != nil {
 		return err
 	}
+
 	line := appendLine(nil, e)
 	if err := j.disk.write(j.file, line); err != nil {
 		return errors.Join(err, j.truncatePartial())
@@ -185,6 +192,7 @@ func (j *Journal) write(e entry) error {
 		j.needsRewrite = true
 		return errors.Join(err, j.truncatePartial())
 	}
+
 	j.size += int64(len(line))
 	return nil
 }
@@ -213,6 +221,7 @@ func (j *Journal) ready() error {
 	if err := j.locks.take(j.dir, j.disk); err != nil {
 		return err
 	}
+
 	if j.size > j.retryAt {
 		// Continue if compaction fails: the disk may have space for one more line, but not for a second
 		// file.
@@ -225,6 +234,7 @@ func (j *Journal) ready() error {
 			return err
 		}
 	}
+
 	if j.needsDirSync {
 		return j.syncRename()
 	}

@@ -52,6 +52,7 @@ func (p *platter) sync(t require.TestingT, f *os.File, fails bool) error {
 		p.held = append(p.held, os.NewFile(uintptr(fd), "held"))
 		p.content[ino] = nil
 	}
+
 	switch {
 	case fi.IsDir():
 	case fails:
@@ -64,6 +65,7 @@ func (p *platter) sync(t require.TestingT, f *os.File, fails bool) error {
 		p.content[ino], err = os.ReadFile(path)
 		require.NoError(t, err)
 	}
+
 	if fails {
 		return unix.EIO
 	}
@@ -77,6 +79,7 @@ func (p *platter) afterPowerLoss(t require.TestingT, root string) map[string]str
 	if p.named != 0 {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "journal"), p.content[p.named], 0o600))
 	}
+
 	quick := realDisk()
 	quick.sync = func(*os.File) error { return nil }
 	j, err := open(dir, quick)
@@ -124,12 +127,14 @@ func TestPowerLoss(t *testing.T) {
 		defer j.Close()
 		// model is what must be found; nothing is known of the ids of
 		// calls that failed until a call succeeds.
-		model, unknown := map[string]string{}, map[string]bool{}
+		model := map[string]string{}
+		unknown := map[string]bool{}
 		for range rapid.IntRange(1, 15).Draw(t, "steps") {
 			id := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "id")
 			if rapid.IntRange(0, 3).Draw(t, "large") == 0 {
 				j.retryAt = 0
 			}
+
 			data := ""
 			if rapid.Bool().Draw(t, "append") {
 				data = rapid.StringMatching("[a-z]{1,3}").Draw(t, "data")
@@ -146,7 +151,9 @@ func TestPowerLoss(t *testing.T) {
 					model[id] = data
 				}
 			}
-			found, want := p.afterPowerLoss(t, root), maps.Clone(model)
+
+			found := p.afterPowerLoss(t, root)
+			want := maps.Clone(model)
 			for id := range unknown {
 				delete(found, id)
 				delete(want, id)

@@ -61,6 +61,7 @@ func parse(data []byte) (entries []entry, unreadable int) {
 			data = data[i+1:]
 			continue
 		}
+
 		entries = append(entries, e)
 		if n == len(data) || data[n] != '\n' {
 			// The record is intact, but its newline is missing or corrupted. The length field locates
@@ -78,22 +79,27 @@ func parseLine(data []byte) (e entry, n int, ok bool) {
 	if len(data) < headerLen {
 		return entry{}, 0, false
 	}
+
 	size, err := strconv.ParseUint(string(data[:8]), 16, 31)
 	if err != nil {
 		return entry{}, 0, false
 	}
+
 	n = headerLen + int(size)
 	if n > len(data) {
 		return entry{}, 0, false
 	}
+
 	sum, err := strconv.ParseUint(string(data[9:17]), 16, 32)
 	if err != nil || uint32(sum) != checksum(data[headerLen:n]) {
 		return entry{}, 0, false
 	}
+
 	e, ok = parseBody(string(data[headerLen:n]))
 	if !ok {
 		return entry{}, 0, false
 	}
+
 	// Accept only the exact encoding that appendLine produces.
 	line := appendLine(nil, e)
 	return e, n, bytes.Equal(line[:len(line)-1], data[:n])
@@ -103,11 +109,13 @@ func parseBody(body string) (entry, bool) {
 	if len(body) < 2 {
 		return entry{}, false
 	}
+
 	e := entry{op: body[0]}
 	id, rest, ok := unquote(body[2:])
 	if !ok || id == "" {
 		return entry{}, false
 	}
+
 	e.id = id
 	switch e.op {
 	case opClose:

@@ -67,6 +67,7 @@ func Arm(dir, cgroupRoot, uid string, d Duty) error {
 	if err := writeMarker(dir, uid, d); err != nil {
 		return err
 	}
+
 	marker := filepath.Join(dir, uid)
 	if err := start(cgroupRoot, marker, uid); err != nil {
 		return errors.Join(err, Disarm(dir, uid))
@@ -81,6 +82,7 @@ func writeMarker(dir, uid string, d Duty) error {
 	if err != nil {
 		return fmt.Errorf("encode keeper duty: %w", err)
 	}
+
 	// A uid never starts with a dot, so this name cannot collide with a marker.
 	temp := filepath.Join(dir, "."+uid)
 	if err := os.WriteFile(temp, b, 0o600); err != nil {
@@ -131,6 +133,7 @@ func Sweep(dir string, keep func(uid string) bool) error {
 	if err != nil {
 		return fmt.Errorf("list keepers: %w", err)
 	}
+
 	var errs []error
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), ".") {
@@ -141,6 +144,7 @@ func Sweep(dir string, keep func(uid string) bool) error {
 		if keep(e.Name()) {
 			continue
 		}
+
 		d, err := read(filepath.Join(dir, e.Name()))
 		if err == nil {
 			err = restore(d)
@@ -177,16 +181,19 @@ func start(cgroupRoot, marker, uid string) error {
 	if err != nil {
 		return fmt.Errorf("start keeper: %w", err)
 	}
+
 	if err := Leave(cgroupRoot, p.Pid); err != nil {
 		_ = p.Kill() // it has done nothing yet
 		_, _ = p.Wait()
 		return fmt.Errorf("create a cgroup for the watchdog of %q: %w", uid, err)
 	}
+
 	ready := make([]byte, 1)
 	if _, err := r.Read(ready); err != nil {
 		_, werr := p.Wait()
 		return errors.Join(errors.New("the watchdog exited before it was ready"), werr)
 	}
+
 	// Reap the watchdog when it exits. If it was killed before its deadline, start another.
 	go func() {
 		_, _ = p.Wait()
@@ -212,6 +219,7 @@ func Leave(cgroupRoot string, pid int) error {
 		if _, err := os.Stat(filepath.Join(root, "cgroup.procs")); err != nil {
 			continue
 		}
+
 		dir := filepath.Join(root, "mooring.keeper")
 		if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 			return fmt.Errorf("make cgroup: %w", err)
@@ -219,15 +227,18 @@ func Leave(cgroupRoot string, pid int) error {
 		if err := write(filepath.Join(dir, "cgroup.procs"), strconv.Itoa(pid)); err != nil {
 			return err
 		}
+
 		moved = true
 		if tree == "" {
 			return nil // cgroup v2 only: subdirectories are cgroups, not hierarchies
 		}
 	}
+
 	controllers, err := os.ReadDir(cgroupRoot)
 	if err != nil {
 		return fmt.Errorf("list cgroup hierarchies: %w", err)
 	}
+
 	for _, e := range controllers {
 		procs := filepath.Join(cgroupRoot, e.Name(), "cgroup.procs")
 		// Skip symlinks: each hierarchy is also listed under its full name.
@@ -239,6 +250,7 @@ func Leave(cgroupRoot string, pid int) error {
 		}
 		moved = true
 	}
+
 	if !moved {
 		return fmt.Errorf("no cgroup hierarchy for processes at %s", cgroupRoot)
 	}
@@ -262,10 +274,12 @@ func Main(marker string) error {
 	if err != nil {
 		return err
 	}
+
 	ready := os.NewFile(3, "ready")
 	if _, err := ready.Write([]byte{1}); err != nil {
 		return fmt.Errorf("report readiness: %w", err)
 	}
+
 	ready.Close()
 	end := sync.OnceFunc(stall(d))
 	defer end()
@@ -280,6 +294,7 @@ func Main(marker string) error {
 		if rerr == nil {
 			d = next
 		}
+
 		// Go timers use CLOCK_MONOTONIC, which stops while the machine is suspended. Short waits keep
 		// the error below one poll interval.
 		now := bootTime()
@@ -287,6 +302,7 @@ func Main(marker string) error {
 			time.Sleep(min(d.Deadline-now, poll))
 			continue
 		}
+
 		end() // stop repeated freezes even if the rollback fails
 		// Retry indefinitely: a rollback can fail for a long time, for example on a hung disk, and the
 		// agent may be gone.
@@ -324,7 +340,8 @@ func markerReader(marker string) func() (Duty, error) {
 		duty Duty
 		err  error
 	}
-	answers, asked := make(chan answer, 1), false
+	answers := make(chan answer, 1)
+	asked := false
 	return func() (Duty, error) {
 		if !asked {
 			asked = true
@@ -333,6 +350,7 @@ func markerReader(marker string) func() (Duty, error) {
 				answers <- answer{d, err}
 			}()
 		}
+
 		select {
 		case a := <-answers:
 			asked = false
@@ -359,6 +377,7 @@ func read(marker string) (Duty, error) {
 	if err != nil {
 		return d, fmt.Errorf("read keeper marker: %w", err)
 	}
+
 	if len(bytes.Trim(b, "\x00")) == 0 {
 		return d, errBlank
 	}
@@ -378,6 +397,7 @@ func restore(d Duty) error {
 	if d.Devices != nil {
 		errs = append(errs, d.Devices.Restore())
 	}
+
 	for _, c := range slices.Backward(d.Changes) {
 		var h change.Handler = cgroup.Files{Yield: true}
 		switch c.Class {

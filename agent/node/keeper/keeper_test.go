@@ -47,7 +47,9 @@ func duty(t *testing.T, class change.Class, file, fresh, old string) Duty {
 	fi, err := os.Stat(filepath.Dir(file))
 	require.NoError(t, err)
 	return Duty{
-		Changes:  []change.Change{{Class: class, File: &change.FileChange{Path: file, CgroupID: fi.Sys().(*syscall.Stat_t).Ino, New: fresh, Old: old}}},
+		Changes: []change.Change{
+			{Class: class, File: &change.FileChange{Path: file, CgroupID: fi.Sys().(*syscall.Stat_t).Ino, New: fresh, Old: old}},
+		},
 		Deadline: bootTime() + 300*time.Millisecond,
 	}
 }
@@ -75,12 +77,14 @@ func TestAKeeperThatCannotLeaveTheAgentsCgroupIsRefused(t *testing.T) {
 
 func TestSweepRevertsOrphanedFaults(t *testing.T) {
 	dir := t.TempDir()
-	lost, known := frozen(t), frozen(t)
+	lost := frozen(t)
+	known := frozen(t)
 	for uid, d := range map[string]Duty{"lost": lost, "known": known} {
 		b, err := json.Marshal(d)
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(filepath.Join(dir, uid), b, 0o600))
 	}
+
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "torn"), []byte("{"), 0o600))
 	require.ErrorContains(t, Sweep(dir, func(uid string) bool { return uid == "known" }), "torn")
 	require.Equal(t, "0", content(t, lost))
@@ -113,7 +117,8 @@ func never(t *testing.T, what string, duration time.Duration, happens func() boo
 }
 
 func TestAKeeperRestoresAtTheDeadlineAndNotBefore(t *testing.T) {
-	dir, d := t.TempDir(), frozen(t)
+	dir := t.TempDir()
+	d := frozen(t)
 	require.NoError(t, Arm(dir, cgroups(t), "f1", d))
 	require.Eventually(t, func() bool {
 		done := content(t, d) == "0"
@@ -131,12 +136,17 @@ func TestAKeeperRestoresAtTheDeadlineAndNotBefore(t *testing.T) {
 }
 
 func TestAKeeperGoesOnUntilItHasSucceeded(t *testing.T) {
-	dir, work := t.TempDir(), t.TempDir()
-	debt, tried, well := filepath.Join(work, "debt"), filepath.Join(work, "tried"), filepath.Join(work, "well")
+	dir := t.TempDir()
+	work := t.TempDir()
+	debt := filepath.Join(work, "debt")
+	tried := filepath.Join(work, "tried")
+	well := filepath.Join(work, "well")
 	require.NoError(t, os.WriteFile(debt, nil, 0o600))
 	undo := []string{"/bin/sh", "-c", `echo >>"$0"; test -e "$1"`, tried, well}
 	d := Duty{
-		Changes:  []change.Change{{Class: change.Command, Command: &change.CommandRun{Name: "x", Revert: undo, Timeout: 5 * time.Second, Debt: debt}}},
+		Changes: []change.Change{
+			{Class: change.Command, Command: &change.CommandRun{Name: "x", Revert: undo, Timeout: 5 * time.Second, Debt: debt}},
+		},
 		Deadline: bootTime() - 2*Vigil,
 	}
 	require.NoError(t, Arm(dir, cgroups(t), "f1", d))
@@ -150,11 +160,13 @@ func TestAKeeperGoesOnUntilItHasSucceeded(t *testing.T) {
 }
 
 func TestAKeeperWhoseDiskHangsActsAtTheDeadlineItKnows(t *testing.T) {
-	dir, d := t.TempDir(), frozen(t)
+	dir := t.TempDir()
+	d := frozen(t)
 	d.Deadline = bootTime() + 3*time.Second
 	require.NoError(t, Arm(dir, cgroups(t), "f1", d))
 	// Whoever opens a pipe for reading waits until somebody writes.
-	marker, pipe := filepath.Join(dir, "f1"), filepath.Join(dir, ".pipe")
+	marker := filepath.Join(dir, "f1")
+	pipe := filepath.Join(dir, ".pipe")
 	require.NoError(t, unix.Mkfifo(pipe, 0o600))
 	require.NoError(t, os.Rename(pipe, marker))
 	require.Eventually(t, func() bool { return content(t, d) == "0" }, 20*time.Second, 5*time.Millisecond)
@@ -168,7 +180,8 @@ func TestAKeeperWhoseDiskHangsActsAtTheDeadlineItKnows(t *testing.T) {
 func TestReadingAMarkerWritesNothing(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, writeMarker(dir, "f1", frozen(t)))
-	marker, old := filepath.Join(dir, "f1"), time.Now().Add(-48*time.Hour).Truncate(time.Second)
+	marker := filepath.Join(dir, "f1")
+	old := time.Now().Add(-48 * time.Hour).Truncate(time.Second)
 	require.NoError(t, os.Chtimes(marker, old, time.Now()))
 	_, err := read(marker)
 	require.NoError(t, err)
@@ -178,7 +191,9 @@ func TestReadingAMarkerWritesNothing(t *testing.T) {
 }
 
 func TestAKilledKeeperIsReplaced(t *testing.T) {
-	dir, d, root := t.TempDir(), frozen(t), cgroups(t)
+	dir := t.TempDir()
+	d := frozen(t)
+	root := cgroups(t)
 	d.Deadline = bootTime() + 3*time.Second
 	require.NoError(t, Arm(dir, root, "f1", d))
 	b, err := os.ReadFile(filepath.Join(root, "mooring.keeper/cgroup.procs"))
@@ -192,7 +207,8 @@ func TestAKilledKeeperIsReplaced(t *testing.T) {
 }
 
 func TestADisarmedKeeperDoesNothing(t *testing.T) {
-	dir, d := t.TempDir(), frozen(t)
+	dir := t.TempDir()
+	d := frozen(t)
 	d.Deadline = bootTime() + 3*time.Second // a busy machine takes its time to start a keeper
 	require.NoError(t, Arm(dir, cgroups(t), "f1", d))
 	require.NoError(t, Disarm(dir, "f1"))
@@ -244,7 +260,8 @@ func TestMainRefusesAMarkerItCannotRead(t *testing.T) {
 }
 
 func TestAnExtendedKeeperWaitsLonger(t *testing.T) {
-	dir, d := t.TempDir(), frozen(t)
+	dir := t.TempDir()
+	d := frozen(t)
 	d.Deadline = bootTime() + 1500*time.Millisecond
 	require.NoError(t, Arm(dir, cgroups(t), "f1", d))
 	last := bootTime() + 4*time.Second
@@ -263,7 +280,8 @@ func TestAnExtendedKeeperWaitsLonger(t *testing.T) {
 }
 
 func TestSweepDropsAMarkerThatWasNotFinished(t *testing.T) {
-	dir, d := t.TempDir(), frozen(t)
+	dir := t.TempDir()
+	d := frozen(t)
 	require.NoError(t, writeMarker(dir, "known", d))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, ".known"), []byte(`{"file":`), 0o600))
 	require.NoError(t, Sweep(dir, func(uid string) bool { return uid == "known" }))
@@ -288,9 +306,13 @@ func TestAKeeperLeavesEveryHierarchyOfVersion1(t *testing.T) {
 	for _, dir := range []string{"systemd/mooring.keeper", "unified/mooring.keeper", "memory", "freezer", "cpu,cpuacct", "pids"} {
 		require.NoError(t, os.MkdirAll(filepath.Join(root, dir), 0o755))
 	}
-	for _, dir := range []string{"systemd", "unified", "systemd/mooring.keeper", "unified/mooring.keeper", "memory", "freezer", "cpu,cpuacct", "pids"} {
+
+	for _, dir := range []string{
+		"systemd", "unified", "systemd/mooring.keeper", "unified/mooring.keeper", "memory", "freezer", "cpu,cpuacct", "pids",
+	} {
 		require.NoError(t, os.WriteFile(filepath.Join(root, dir, "cgroup.procs"), nil, 0o644))
 	}
+
 	require.NoError(t, os.Symlink("cpu,cpuacct", filepath.Join(root, "cpu")))
 	require.NoError(t, Leave(root, 4711))
 	for dir, want := range map[string]string{
@@ -313,7 +335,8 @@ func TestKeeperResumesAStoppedProcess(t *testing.T) {
 	started, err := proc.Started("/proc", cmd.Process.Pid)
 	require.NoError(t, err)
 	c := change.Change{Class: change.Process, Process: &change.ProcessStop{PID: cmd.Process.Pid, Started: started, Title: "sleep"}}
-	h, dir := proc.Handler{Proc: "/proc"}, t.TempDir()
+	h := proc.Handler{Proc: "/proc"}
+	dir := t.TempDir()
 	require.NoError(t, Arm(dir, cgroups(t), "f1", Duty{Changes: []change.Change{c}, Deadline: bootTime() + time.Minute}))
 	require.NoError(t, h.Apply(c))
 	require.NoError(t, Extend(dir, "f1", bootTime()+time.Second))

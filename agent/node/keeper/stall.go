@@ -53,12 +53,15 @@ func (h Stalls) Apply(c change.Change) error {
 	if err := tally.Close(); err != nil {
 		return fmt.Errorf("make tally: %w", err)
 	}
+
 	for end := time.Now().Add(freezeTimeout); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		if n, err := Stalled(c.Stall); err != nil || n > 0 {
 			return err
 		}
 	}
-	return fmt.Errorf("the instance's processes did not all stop within %v: one may be blocked on a disk or a network file system", freezeTimeout)
+
+	return fmt.Errorf("the instance's processes did not all stop within %v: one may be blocked on a disk or a network file system",
+		freezeTimeout)
 }
 
 // Stalled returns the number of confirmed freezes, or 0 after the fault has ended.
@@ -85,6 +88,7 @@ func (h Stalls) Revert(c change.Change) error {
 			time.Sleep(time.Millisecond)
 		}
 	}
+
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
@@ -147,6 +151,7 @@ func stallOnce(r *change.StallRule, stop <-chan struct{}) time.Duration {
 	if !lock(tally) || unwanted() {
 		return stallPoll
 	}
+
 	frozen, _ := cgroup.Stall(r.File, r.For, unwanted) // errors cannot be reported; the next freeze retries
 	// Unlock before writing, so that Revert does not wait for the disk.
 	if unix.Flock(int(tally.Fd()), unix.LOCK_UN) == nil && frozen {

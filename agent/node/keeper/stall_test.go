@@ -17,7 +17,9 @@ func stalled(t *testing.T) Duty {
 	d := duty(t, change.Freeze, filepath.Join(t.TempDir(), "freezer.state"), "THAWED", "")
 	file := *d.Changes[0].File
 	file.New = "FROZEN"
-	d.Changes = []change.Change{{Class: change.Stall, Stall: &change.StallRule{File: file, For: 20 * time.Millisecond, Every: 50 * time.Millisecond}}}
+	d.Changes = []change.Change{
+		{Class: change.Stall, Stall: &change.StallRule{File: file, For: 20 * time.Millisecond, Every: 50 * time.Millisecond}},
+	}
 	d.Deadline = bootTime() + time.Minute
 	return d
 }
@@ -42,8 +44,10 @@ func often(t *testing.T, d Duty) {
 }
 
 func TestAKeeperStallsAnInstanceFromApplyToRevert(t *testing.T) {
-	dir, d := t.TempDir(), stalled(t)
-	h, c := Stalls{dir}, d.Changes[0]
+	dir := t.TempDir()
+	d := stalled(t)
+	h := Stalls{dir}
+	c := d.Changes[0]
 	require.NoError(t, h.Prepare(&c))
 	require.Equal(t, "THAWED", c.Stall.File.Old)
 	require.NoError(t, Arm(dir, cgroups(t), "f1", d))
@@ -61,8 +65,10 @@ func TestAKeeperStallsAnInstanceFromApplyToRevert(t *testing.T) {
 }
 
 func TestStallsEndAtTheDeadlineWhenNobodyRevertsThem(t *testing.T) {
-	dir, d := t.TempDir(), stalled(t)
-	h, c := Stalls{dir}, d.Changes[0]
+	dir := t.TempDir()
+	d := stalled(t)
+	h := Stalls{dir}
+	c := d.Changes[0]
 	require.NoError(t, h.Prepare(&c))
 	require.NoError(t, Arm(dir, cgroups(t), "f1", d))
 	require.NoError(t, h.Apply(c))
@@ -75,8 +81,10 @@ func TestStallsEndAtTheDeadlineWhenNobodyRevertsThem(t *testing.T) {
 
 func TestDismissedKeeperResumesAllProcesses(t *testing.T) {
 	d := stalled(t)
-	d.Changes[0].Stall.For, d.Changes[0].Stall.Every = time.Minute, time.Hour
-	d.Changes[0].Stall.Tally, d.Changes[0].Stall.File.Old = filepath.Join(t.TempDir(), "tally"), "THAWED"
+	d.Changes[0].Stall.For = time.Minute
+	d.Changes[0].Stall.Every = time.Hour
+	d.Changes[0].Stall.Tally = filepath.Join(t.TempDir(), "tally")
+	d.Changes[0].Stall.File.Old = "THAWED"
 	require.NoError(t, os.WriteFile(d.Changes[0].Stall.Tally, nil, 0o600))
 	end := stall(d)
 	require.Eventually(t, func() bool { return stands(t, d) }, 20*time.Second, time.Millisecond)

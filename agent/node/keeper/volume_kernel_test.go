@@ -20,7 +20,8 @@ func TestAKeeperEndsTheDelayOfAVolume(t *testing.T) {
 	delays := devmapper.New("/sys")
 	c := change.Change{Class: change.Table, Table: &change.TableSwap{Major: v.Major, Minor: v.Minor, Read: time.Second, Write: time.Second}}
 	require.NoError(t, delays.Prepare(&c))
-	dir, deadline := t.TempDir(), bootTime()+15*time.Second
+	dir := t.TempDir()
+	deadline := bootTime() + 15*time.Second
 	require.NoError(t, Arm(dir, "/sys/fs/cgroup", "f1", Duty{Changes: []change.Change{c}, Deadline: deadline}))
 	t.Cleanup(func() { require.NoError(t, Disarm(dir, "f1")) })
 	require.NoError(t, delays.Apply(c))

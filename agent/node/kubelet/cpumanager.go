@@ -84,18 +84,22 @@ func (mo *Monitor) Assignments() (Assignments, error) {
 	if err != nil {
 		return Assignments{}, err
 	}
+
 	cpuFile, err := mo.readState(dir, cpuManagerState, &cpus)
 	if err != nil {
 		return Assignments{}, err
 	}
+
 	memoryFile, err := mo.readState(dir, memoryManagerState, &memory)
 	if err != nil {
 		return Assignments{}, err
 	}
+
 	pool, err := numa.ParseCPUSet(cpus.DefaultCPUSet)
 	if err != nil {
 		return Assignments{}, fmt.Errorf("read the kubelet's shared CPU pool: %w", err)
 	}
+
 	given, err := mo.podResources(filepath.Join(mo.host.ProcRoot(), "1/root", dir), dir+cpuFile+memoryFile, func(ids []int64) bool {
 		return cpuSet(ids).Equal(pool)
 	})
@@ -106,11 +110,13 @@ func (mo *Monitor) Assignments() (Assignments, error) {
 	} else if err != nil {
 		return Assignments{}, err
 	}
+
 	m := Assignments{seen: seen, Static: cpus.PolicyName == "static" || len(given.Allocatable) > 0, owners: maps.Clone(given.Owners)}
 	m.staticMemory = memory.PolicyName == "Static"
 	if m.owners == nil {
 		m.owners = map[string]bool{}
 	}
+
 	for _, all := range []map[string]json.RawMessage{cpus.Entries, memory.Entries} {
 		for uid := range all {
 			m.owners[uid] = true
@@ -119,6 +125,7 @@ func (mo *Monitor) Assignments() (Assignments, error) {
 	if !m.Static {
 		return m, nil
 	}
+
 	m.exclusive = cpuSet(given.Taken)
 	for _, entry := range cpus.Entries {
 		m.exclusive = m.exclusive.Union(exclusiveCPUs(entry))
@@ -172,6 +179,7 @@ func exclusiveCPUs(entry json.RawMessage) (all numa.CPUSet) {
 			containers = map[string]string{"": list}
 		}
 	}
+
 	for _, list := range containers {
 		if cpus, err := numa.ParseCPUSet(list); err == nil {
 			all = all.Union(cpus)
@@ -209,13 +217,16 @@ func (mo *Monitor) CheckPin(in *state.Instance) error {
 	if !mo.InPod(in) {
 		return nil
 	}
+
 	m, err := mo.Assignments()
 	if err != nil {
 		return RejectPin(in, err)
 	}
+
 	own, err := mo.HasExclusive(m, in)
 	if err == nil && own {
-		err = reject.Refused(fmt.Errorf("pin %q: the kubelet gave its pod CPUs or memory nodes exclusively, and the agent does not change those", in.ID))
+		err = reject.Refused(
+			fmt.Errorf("pin %q: the kubelet gave its pod CPUs or memory nodes exclusively, and the agent does not change those", in.ID))
 	}
 	return err
 }
@@ -235,10 +246,12 @@ func (k State) CheckCPUResize(cpus string, assignments func() (Assignments, erro
 	if k.Static == nil || !*k.Static {
 		return nil
 	}
+
 	m, err := assignments()
 	if err != nil {
 		return err
 	}
+
 	has, err := numa.ParseCPUSet(cpus)
 	if err != nil {
 		return fmt.Errorf("read the container's CPUs: %w", err)
@@ -274,11 +287,13 @@ func (mo *Monitor) HasExclusive(m Assignments, in *state.Instance) (bool, error)
 	if own := m.owners[in.PodUID] || m.owners[in.Namespace+"/"+in.Pod]; own || !m.Static {
 		return own, nil
 	}
+
 	// The pod's UID can be unknown, so also check whether it runs outside the shared pool.
 	now, err := mo.host.Stat(in)
 	if err != nil {
 		return false, fmt.Errorf("read cgroup of %q: %w", in.ID, err)
 	}
+
 	has, err := numa.ParseCPUSet(now.CPUs)
 	if err != nil {
 		return false, fmt.Errorf("read CPUs of %q: %w", in.ID, err)

@@ -28,7 +28,8 @@ func TestNoPodIsPinnedToCPUsThatAreKeptForTheSystem(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, m.computeSharedPool(pool, &PodResources{Taken: []int64{6, 7}, Allocatable: c.allocatable}))
 			require.Equal(t, c.pods, host.CPUsOf(m.Available(topology, true), topology.NodeIDs()).String())
-			require.Equal(t, "0-5", host.CPUsOf(m.Available(topology, false), topology.NodeIDs()).String(), "no kubelet chooses the CPUs of what is no pod")
+			require.Equal(t, "0-5", host.CPUsOf(m.Available(topology, false), topology.NodeIDs()).String(),
+				"no kubelet chooses the CPUs of what is no pod")
 		})
 	}
 }

@@ -32,7 +32,8 @@ func TestStaticManagersFixResources(t *testing.T) {
 		proc := t.TempDir()
 		require.NoError(t, os.MkdirAll(proc+"/1/root"+usualKubeletDir, 0o755))
 		for file, policy := range map[string]string{cpuManagerState: c.cpu, memoryManagerState: c.memory} {
-			require.NoError(t, os.WriteFile(proc+"/1/root"+file, fmt.Appendf(nil, `{"policyName":%q,"defaultCpuSet":"0-3"}`, policy), 0o644))
+			require.NoError(t,
+				os.WriteFile(proc+"/1/root"+file, fmt.Appendf(nil, `{"policyName":%q,"defaultCpuSet":"0-3"}`, policy), 0o644))
 		}
 		mo := NewMonitor(host.New(host.Config{ProcRoot: proc}), c.version, slog.New(slog.DiscardHandler))
 		mo.Refresh()

@@ -55,9 +55,14 @@ func (mo *Monitor) Refresh() {
 			mo.log.Info("the kubelet's CPU manager policy changed", "component", "agent", "static", m.Static)
 			k.Since = time.Now()
 		}
-		k.Static, k.staticMemory, k.Reserved, k.PinDetail = &m.Static, m.staticMemory, m.reserved, ""
+
+		k.Static = &m.Static
+		k.staticMemory = m.staticMemory
+		k.Reserved = m.reserved
+		k.PinDetail = ""
 		if m.Static {
-			k.PinDetail = "; pods are limited to CPUs " + m.Shared.Minus(m.reserved).String() + ", the shared pool of the kubelet's static CPU manager"
+			k.PinDetail = "; pods are limited to CPUs " + m.Shared.Minus(m.reserved).String() +
+				", the shared pool of the kubelet's static CPU manager"
 		}
 	}
 	mo.state.Store(&k)
@@ -126,12 +131,17 @@ func (mo *Monitor) Capabilities(runtimeMode string) []state.Capability {
 	if mo.api == nil {
 		return nil
 	}
-	k, r := mo.State(), mo.api.Reachability()
-	k.resizes, k.runtimeMode, k.minor = r.ServesResize, runtimeMode, mo.MinorVersion()
+
+	k := mo.State()
+	r := mo.api.Reachability()
+	k.resizes = r.ServesResize
+	k.runtimeMode = runtimeMode
+	k.minor = mo.MinorVersion()
 	kubelet := "kubelet " + r.Kubelet
 	if r.Kubelet == "" {
 		kubelet = "the kubelet version is unknown: " + units.OneLine(r.KubeletErr)
 	}
+
 	return []state.Capability{
 		k.limitsOwner().capability("limits-of-pods", "cgroup driver "+cmp.Or(k.driver, "unknown")+", "+kubelet),
 		k.cpusetOwner().capability("places-of-pods", kubelet),

@@ -76,13 +76,16 @@ func (k State) cpusetOwner() owner {
 	case k.Static == nil:
 		return owner{}
 	case *k.Static && k.minor > 0 && k.minor < rewritesChangesOnly:
-		return owner{"the kubelet", "its static CPU manager reverts pins within 10s: set the CPU manager policy to none, or set numa: None in the DatabasePolicies"}
+		return owner{
+			"the kubelet", "its static CPU manager reverts pins within 10s: set the CPU manager policy to none, or set numa: None in the DatabasePolicies",
+		}
 	case *k.Static:
 		o.component = "the agent, except for pods with exclusive CPUs from the static CPU manager"
 		if k.minor == 0 {
 			o.warning = "a kubelet before 1.22 reverts pins within 10s"
 		}
 	}
+
 	if k.runtimeMode == cri.Off {
 		o.warning = runtimeOffWarning
 	}

@@ -11,10 +11,11 @@ import (
 
 func TestLimitAndCpusetOwnersPerVersion(t *testing.T) {
 	const (
-		agent, kubelet = "the agent", "the kubelet"
-		shared         = "the agent, except for pods with exclusive CPUs from the static CPU manager"
-		undoes         = "reverts pins within 10s"
-		untold         = "is not notified"
+		agent   = "the agent"
+		kubelet = "the kubelet"
+		shared  = "the agent, except for pods with exclusive CPUs from the static CPU manager"
+		undoes  = "reverts pins within 10s"
+		untold  = "is not notified"
 	)
 	for _, row := range []struct {
 		first, last    int // of the kubelet's versions

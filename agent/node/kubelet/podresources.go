@@ -55,6 +55,7 @@ func AskPodResources(ctx context.Context, dir string, shared func(cpus []int64) 
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil, ErrNoPodResources
 	}
+
 	conn, err := grpc.NewClient("unix:"+path,
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReplyBytes)),
@@ -73,12 +74,15 @@ func AskPodResources(ctx context.Context, dir string, shared func(cpus []int64) 
 	case codes.Unimplemented: // before Kubernetes 1.20, only v1alpha1 exists, which lists only devices
 		return nil, fmt.Errorf("%w: %w", ErrNoPodResources, err)
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("list pod resources: %w: %w", ErrNoAnswer, err)
 	}
+
 	g := &PodResources{Owners: map[string]bool{}}
 	for _, p := range pods.GetPodResources() {
-		cpus, memory := p.GetCpuIds(), len(p.GetMemory())
+		cpus := p.GetCpuIds()
+		memory := len(p.GetMemory())
 		for _, container := range p.GetContainers() {
 			if ids := container.GetCpuIds(); !shared(ids) {
 				cpus = append(cpus, ids...)
@@ -90,10 +94,12 @@ func AskPodResources(ctx context.Context, dir string, shared func(cpus []int64) 
 			g.Taken = append(g.Taken, cpus...)
 		}
 	}
+
 	all, err := c.GetAllocatableResources(ctx, &api.AllocatableResourcesRequest{})
 	if err != nil && status.Code(err) != codes.Unimplemented && status.Code(err) != codes.Unknown {
 		return nil, fmt.Errorf("get allocatable resources: %w: %w", ErrNoAnswer, err)
 	}
+
 	g.Allocatable = all.GetCpuIds() // empty for older kubelets
 	return g, nil
 }

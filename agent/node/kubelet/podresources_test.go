@@ -22,9 +22,17 @@ type kubelet struct {
 
 func (k *kubelet) List(context.Context, *api.ListPodResourcesRequest) (*api.ListPodResourcesResponse, error) {
 	return &api.ListPodResourcesResponse{PodResources: []*api.PodResources{
-		{Namespace: "shop", Name: "orders-0", Containers: []*api.ContainerResources{{Name: "server", CpuIds: []int64{2, 3}}, {Name: "sidecar"}}},
+		{
+			Namespace:  "shop",
+			Name:       "orders-0",
+			Containers: []*api.ContainerResources{{Name: "server", CpuIds: []int64{2, 3}}, {Name: "sidecar"}},
+		},
 		{Namespace: "shop", Name: "cache-0", Containers: []*api.ContainerResources{{Name: "server", CpuIds: []int64{1, 0}}}}, // as older ones say it
-		{Namespace: "shop", Name: "ledger-0", Containers: []*api.ContainerResources{{Name: "server", Memory: []*api.ContainerMemory{{MemoryType: "memory", Size: 1}}}}},
+		{
+			Namespace:  "shop",
+			Name:       "ledger-0",
+			Containers: []*api.ContainerResources{{Name: "server", Memory: []*api.ContainerMemory{{MemoryType: "memory", Size: 1}}}},
+		},
 	}}, k.list
 }
 
@@ -47,7 +55,11 @@ func TestWhoOwnsWhat(t *testing.T) {
 	server.RejectNext(2)
 	given, err := AskPodResources(t.Context(), root, shared)
 	require.NoError(t, err)
-	require.Equal(t, &PodResources{Owners: map[string]bool{"shop/orders-0": true, "shop/ledger-0": true}, Taken: []int64{2, 3}, Allocatable: []int64{1, 2, 3}}, given)
+	require.Equal(t, &PodResources{
+		Owners:      map[string]bool{"shop/orders-0": true, "shop/ledger-0": true},
+		Taken:       []int64{2, 3},
+		Allocatable: []int64{1, 2, 3},
+	}, given)
 
 	k.allocatable = status.Error(codes.Unimplemented, "older")
 	given, err = AskPodResources(t.Context(), root, shared)

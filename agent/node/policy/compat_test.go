@@ -18,26 +18,51 @@ import (
 func TestCompatPolicyFiles(t *testing.T) {
 	contract.Fixture(t, "policy.json", func(t *testing.T, dir string) {
 		p := contract.Filled[document]()
-		p.Digest, p.LeftOut = "f65b95e0", nil
-		p.Lines.Class, p.Lines.CPU, p.Lines.Memory = pool.Classes()[0].Name, []float64{0.5, 0.6, 0.7}, []float64{0.6, 0.7, 0.8}
+		p.Digest = "f65b95e0"
+		p.LeftOut = nil
+		p.Lines.Class = pool.Classes()[0].Name
+		p.Lines.CPU = []float64{0.5, 0.6, 0.7}
+		p.Lines.Memory = []float64{0.6, 0.7, 0.8}
 		d := &p.Declared[0]
-		d.Namespace, d.Pod, d.Container, d.Policy, d.Engine = "db", "orders-0", "postgres", "db/orders", "postgresql"
-		d.Role, d.NUMA, d.Cores = "primary", "single-node", coresValues[len(coresValues)-1]
-		d.Probe.Secret, d.Probe.SocketUser, d.Probe.Read, d.Probe.WritePeriod = "orders-probe", "", time.Minute, time.Hour
-		d.Probe.Write, d.Probe.TLS, d.Statements.Audit = state.WriteReplicated, state.TLSVerifyCA, state.AuditAll
+		d.Namespace = "db"
+		d.Pod = "orders-0"
+		d.Container = "postgres"
+		d.Policy = "db/orders"
+		d.Engine = "postgresql"
+		d.Role = "primary"
+		d.NUMA = "single-node"
+		d.Cores = coresValues[len(coresValues)-1]
+		d.Probe.Secret = "orders-probe"
+		d.Probe.SocketUser = ""
+		d.Probe.Read = time.Minute
+		d.Probe.WritePeriod = time.Hour
+		d.Probe.Write = state.WriteReplicated
+		d.Probe.TLS = state.TLSVerifyCA
+		d.Statements.Audit = state.AuditAll
 		d.Statements.Tags = state.TagPolicy{Keys: "route", LeadingComment: "{system}|{code}"}
-		d.Statements.AuditRules = state.NewAuditRules(state.AuditRule{Name: "cards", Tables: []string{"billing.cards"}, Access: state.AuditRead})
+		d.Statements.AuditRules = state.NewAuditRules(state.AuditRule{
+			Name:   "cards",
+			Tables: []string{"billing.cards"},
+			Access: state.AuditRead,
+		})
 		d.Inspection = `{"expected_version":"16"}`
 		d.Limits = state.IOLimits{ReadIOPS: 100, WriteIOPS: 200, ReadBandwidth: 3e6, WriteBandwidth: 4e6, Egress: 5e6}
 		p.Isolation.Protect = []string{state.ProtectCPU, state.ProtectMemory, state.ProtectDisk}
-		p.Isolation.DiskIOPS, p.Isolation.DiskBandwidth = 3000, 125e6
+		p.Isolation.DiskIOPS = 3000
+		p.Isolation.DiskBandwidth = 125e6
 		p.Isolation.Grades = map[string]state.Grade{d.PodUID: state.GradeCore}
 		gateway := *d
-		gateway.Pod, gateway.PodUID, gateway.Engine, gateway.Probe = "router-0", "uid-2", state.MySQLGateway, state.ProbeSpec{}
+		gateway.Pod = "router-0"
+		gateway.PodUID = "uid-2"
+		gateway.Engine = state.MySQLGateway
+		gateway.Probe = state.ProbeSpec{}
 		d.Gateway = state.GatewayProcess{}
 		local := *d
-		local.Pod, local.PodUID = "orders-1", "uid-1"
-		local.Probe.Secret, local.Probe.SocketUser, local.Probe.TLS = "", "postgres", state.TLSDisable
+		local.Pod = "orders-1"
+		local.PodUID = "uid-1"
+		local.Probe.Secret = ""
+		local.Probe.SocketUser = "postgres"
+		local.Probe.TLS = state.TLSDisable
 		p.Declared = append(p.Declared, local, gateway, state.Declared{Pod: "invalid"})
 		p.dropInvalid()
 		data, err := p.encode()
@@ -59,7 +84,8 @@ func TestCompatPolicyFiles(t *testing.T) {
 	contract.Fixture(t, "seen.json", func(t *testing.T, dir string) {
 		seen := contract.Filled[discovery.Seen]()
 		seen.Container = "postgres"
-		require.NoError(t, new(locationsFile).save((&Store{host: host.New(host.Config{StateDir: dir})}).seenPath(), map[string]discovery.Seen{"uid-0": *seen}))
+		require.NoError(t, new(locationsFile).save((&Store{host: host.New(host.Config{StateDir: dir})}).seenPath(),
+			map[string]discovery.Seen{"uid-0": *seen}))
 	}, func(t *testing.T, dir string) {
 		require.Equal(t, "postgres", compatSeen(t, dir)["uid-0"].Container)
 	})

@@ -63,6 +63,7 @@ func parsePolicy(data []byte) (*document, error) {
 	if kept.Sum != sumOf(kept.Policy) {
 		return nil, errors.New("checksum mismatch")
 	}
+
 	p := new(document)
 	if err := json.Unmarshal(kept.Policy, p); err != nil {
 		return nil, fmt.Errorf("decode policy: %w", err)
@@ -70,6 +71,7 @@ func parsePolicy(data []byte) (*document, error) {
 	if err := p.check(); err != nil {
 		return nil, err
 	}
+
 	p.dropInvalid()
 	return p, nil
 }
@@ -116,6 +118,7 @@ func (f *locationsFile) save(path string, seen map[string]discovery.Seen) error 
 		f.failed = time.Now()
 		return fmt.Errorf("save the locations of declared pods: %w", err)
 	}
-	f.saved, f.failed = seen, time.Time{}
+	f.saved = seen
+	f.failed = time.Time{}
 	return nil
 }

@@ -38,6 +38,7 @@ func checkIsolation(r *state.IsolationRules) error {
 	if r == nil {
 		return nil
 	}
+
 	known := []string{state.ProtectCPU, state.ProtectMemory, state.ProtectDisk}
 	for _, p := range r.Protect {
 		if !slices.Contains(known, p) {
@@ -47,6 +48,7 @@ func checkIsolation(r *state.IsolationRules) error {
 	if slices.Contains(r.Protect, state.ProtectDisk) && (r.DiskIOPS < 100 || r.DiskBandwidth < 1_000_000) {
 		return errors.New("disk protection requires a disk capacity of at least 100 IOPS and 1M")
 	}
+
 	for _, g := range r.Grades {
 		if g.Rank() < 0 {
 			return fmt.Errorf("grade %q is unknown: upgrade the agent", g)

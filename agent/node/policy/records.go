@@ -9,7 +9,10 @@ import (
 )
 
 // These repeat the patterns of the CRD. The probe's automaton relies on those of tags.
-const tagName, tagLiteral = `[a-zA-Z][a-zA-Z0-9_.-]{0,31}`, `[a-zA-Z0-9 _.,:;=|@#()-]`
+const (
+	tagName    = `[a-zA-Z][a-zA-Z0-9_.-]{0,31}`
+	tagLiteral = `[a-zA-Z0-9 _.,:;=|@#()-]`
+)
 
 var (
 	tagKey         = regexp.MustCompile(`^` + tagName + `$`)
@@ -26,6 +29,7 @@ func checkRecords(s state.StatementsPolicy) error {
 	if !leadingComment.MatchString(s.Tags.LeadingComment) {
 		return fmt.Errorf("leading comment %q must be a form such as {system}|{code}", s.Tags.LeadingComment)
 	}
+
 	for _, rule := range s.AuditRules.List() {
 		if !ruleName.MatchString(rule.Name) || len(rule.Tables) == 0 {
 			return fmt.Errorf("audit rule %q needs a name in lower case, and a table", rule.Name)

@@ -97,7 +97,8 @@ func (st *Store) SaveLocations() {
 		return
 	}
 	if err := st.seen.save(st.seenPath(), st.pods.Seen()); err != nil {
-		st.log.Warn("cannot save pod locations; after a restart without the API server, the agent might not find all declared pods", "component", "agent", "err", err)
+		st.log.Warn("cannot save pod locations; after a restart without the API server, the agent might not find all declared pods",
+			"component", "agent", "err", err)
 	}
 }
 
@@ -155,7 +156,8 @@ func (st *Store) Set(ctx context.Context, all Declarations, dryRun bool) error {
 // applied.
 func (st *Store) activate(p *document) {
 	if len(p.LeftOut) > 0 {
-		st.log.Warn("invalid declarations in the policy were ignored", "component", "agent", "digest", p.Digest, "err", strings.Join(p.notes(), "; "))
+		st.log.Warn("invalid declarations in the policy were ignored", "component", "agent", "digest", p.Digest, "err",
+			strings.Join(p.notes(), "; "))
 	}
 	if st.pods != nil {
 		st.pods.LimitGatewayTexts(p.Gateways) // first, so that no scan finds a new gateway without its limit
@@ -176,6 +178,7 @@ func (st *Store) load() {
 		}
 		st.pods.Remember(seen)
 	}
+
 	p, err := readPolicy(st.policyPath())
 	if err != nil {
 		note := fmt.Sprintf("no policy is active until the controller sends it again: %s", units.OneLine(err))
@@ -203,12 +206,14 @@ func (st *Store) Notes() []string {
 	if n := st.note.Load(); n != nil {
 		notes = append(notes, *n)
 	}
+
 	p := st.active.Load()
 	if p == nil {
 		return notes
 	}
 	if st.pods == nil && len(p.Declared) > 0 {
-		notes = append(notes, fmt.Sprintf("%d pods are declared, but Kubernetes discovery is disabled: start the agent with --kubernetes", len(p.Declared)))
+		notes = append(notes,
+			fmt.Sprintf("%d pods are declared, but Kubernetes discovery is disabled: start the agent with --kubernetes", len(p.Declared)))
 	}
 	return append(notes, p.notes()...)
 }

@@ -22,8 +22,12 @@ func TestAPolicyThatIsWrongIsRefusedAsAWhole(t *testing.T) {
 	a := newStore(t)
 	many := make([]state.Declared, maxDeclared+1)
 	for i := range many {
-		many[i] = fakenode.Ledger(func(d *state.Declared) { d.Pod, d.PodUID = fmt.Sprintf("p-%d", i), fmt.Sprintf("u-%d", i) })
+		many[i] = fakenode.Ledger(func(d *state.Declared) {
+			d.Pod = fmt.Sprintf("p-%d", i)
+			d.PodUID = fmt.Sprintf("u-%d", i)
+		})
 	}
+
 	for name, c := range map[string]struct {
 		digest   string
 		declared []state.Declared
@@ -61,13 +65,19 @@ func probed(changes ...func(*state.ProbeSpec)) func(*state.Declared) {
 }
 
 func TestADeclarationThatIsWrongIsLeftOutAlone(t *testing.T) {
-	good := fakenode.Ledger(probed(), func(d *state.Declared) { d.Pod, d.PodUID = "ledger-9", "u9" })
+	good := fakenode.Ledger(probed(), func(d *state.Declared) {
+		d.Pod = "ledger-9"
+		d.PodUID = "u9"
+	})
 	with := func(change func(*state.Declared)) []state.Declared { return []state.Declared{fakenode.Ledger(change)} }
 	for name, c := range map[string]struct {
 		bad  []state.Declared
 		says string
 	}{
-		"an unknown engine":          {with(func(d *state.Declared) { d.Engine = "oracle" }), `engine "oracle" must be one of ["postgresql" "opengauss" "kingbase" "tdsql-pg" "mysql"`},
+		"an unknown engine": {
+			with(func(d *state.Declared) { d.Engine = "oracle" }),
+			`engine "oracle" must be one of ["postgresql" "opengauss" "kingbase" "tdsql-pg" "mysql"`,
+		},
 		"an unknown placement":       {with(func(d *state.Declared) { d.NUMA = "everywhere" }), `numa "everywhere"`},
 		"no placement":               {with(func(d *state.Declared) { d.NUMA = "" }), `numa ""`},
 		"an unknown role":            {with(func(d *state.Declared) { d.Role = "boss" }), `role "boss"`},
@@ -80,13 +90,22 @@ func TestADeclarationThatIsWrongIsLeftOutAlone(t *testing.T) {
 		"a container with a slash":   {with(func(d *state.Declared) { d.Container = "a/../b" }), "container name"},
 		"a policy without namespace": {with(func(d *state.Declared) { d.Policy = "postgres" }), "not namespace/name"},
 		"a cluster with a newline":   {with(func(d *state.Declared) { d.Cluster = "a\nb" }), "cluster"},
-		"a secret in capitals":       {with(probed(func(p *state.ProbeSpec) { p.Secret = "My_Secret" })), `secret name "My_Secret" is not a DNS name`},
-		"a probe too often":          {with(probed(func(p *state.ProbeSpec) { p.Read = time.Millisecond })), "probe: read period"},
-		"a database of 64 bytes":     {with(probed(func(p *state.ProbeSpec) { p.Database = strings.Repeat("é", 32) })), "63 bytes"},
-		"a top of too many":          {with(func(d *state.Declared) { d.Statements = state.StatementsPolicy{Set: true, Top: 501} }), "statements: top 501"},
-		"an unknown audit class":     {with(func(d *state.Declared) { d.Statements.Audit = 1 << 7 }), "statements: audit classes"},
-		"one uid twice":              {[]state.Declared{fakenode.Ledger(), fakenode.Ledger(func(d *state.Declared) { d.Pod = "ledger-1" })}, `2 declared pods have the same uid "` + fakenode.PodUID},
-		"one pod twice":              {[]state.Declared{fakenode.Ledger(), fakenode.Ledger(func(d *state.Declared) { d.PodUID = "u2" })}, "declared more than once"},
+		"a secret in capitals": {
+			with(probed(func(p *state.ProbeSpec) { p.Secret = "My_Secret" })), `secret name "My_Secret" is not a DNS name`,
+		},
+		"a probe too often":      {with(probed(func(p *state.ProbeSpec) { p.Read = time.Millisecond })), "probe: read period"},
+		"a database of 64 bytes": {with(probed(func(p *state.ProbeSpec) { p.Database = strings.Repeat("é", 32) })), "63 bytes"},
+		"a top of too many": {
+			with(func(d *state.Declared) { d.Statements = state.StatementsPolicy{Set: true, Top: 501} }), "statements: top 501",
+		},
+		"an unknown audit class": {with(func(d *state.Declared) { d.Statements.Audit = 1 << 7 }), "statements: audit classes"},
+		"one uid twice": {
+			[]state.Declared{fakenode.Ledger(), fakenode.Ledger(func(d *state.Declared) { d.Pod = "ledger-1" })},
+			`2 declared pods have the same uid "` + fakenode.PodUID,
+		},
+		"one pod twice": {
+			[]state.Declared{fakenode.Ledger(), fakenode.Ledger(func(d *state.Declared) { d.PodUID = "u2" })}, "declared more than once",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newStore(t)
@@ -120,9 +139,12 @@ func TestSkippedDeclarationsAreBounded(t *testing.T) {
 	many := make([]state.Declared, maxIgnoredNotes+3)
 	for i := range many {
 		many[i] = fakenode.Ledger(func(d *state.Declared) {
-			d.Pod, d.PodUID, d.Container = fmt.Sprintf("p-%d", i), fmt.Sprintf("u-%d", i), strings.Repeat("X", 1<<16)
+			d.Pod = fmt.Sprintf("p-%d", i)
+			d.PodUID = fmt.Sprintf("u-%d", i)
+			d.Container = strings.Repeat("X", 1<<16)
 		})
 	}
+
 	require.NoError(t, a.Set(t.Context(), Declarations{Digest: "d1", Pods: many}, false))
 	notes := a.Notes()
 	require.Len(t, notes, maxIgnoredNotes+1)
@@ -170,6 +192,7 @@ func FuzzParsePolicy(f *testing.F) {
 		if p.check() != nil {
 			t.Fatalf("%q was taken", data)
 		}
+
 		for _, d := range p.Declared {
 			if checkDeclared(d) != nil {
 				t.Fatalf("%q was taken with %+v", data, d)

@@ -35,10 +35,12 @@ func TestAPodsPolicyIsKnownOnlyFromTheController(t *testing.T) {
 		in            *state.Instance
 		known, hidden bool
 	}{
-		"outside Kubernetes":     {inCgroup("/system.slice/redis.service"), true, false},
-		"no policy":              {&state.Instance{PodUID: "plain"}, true, false},
-		"a static pod":           {&state.Instance{Namespace: "bank", Pod: "static"}, true, false},
-		"found by its process":   {inCgroup("/kubepods.slice/kubepods-pod11111111_2222_3333_4444_555555555555.slice/cri-1.scope"), true, false},
+		"outside Kubernetes": {inCgroup("/system.slice/redis.service"), true, false},
+		"no policy":          {&state.Instance{PodUID: "plain"}, true, false},
+		"a static pod":       {&state.Instance{Namespace: "bank", Pod: "static"}, true, false},
+		"found by its process": {
+			inCgroup("/kubepods.slice/kubepods-pod11111111_2222_3333_4444_555555555555.slice/cri-1.scope"), true, false,
+		},
 		"a conflict":             {&state.Instance{PodUID: "twice"}, true, true},
 		"a second server":        {inCgroup("/kubepods/pod" + fakenode.PodUID + "/abc"), true, true},
 		"a new pod":              {inCgroup("/kubepods/pod99999999-2222-3333-4444-555555555555/abc"), false, false},

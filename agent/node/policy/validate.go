@@ -46,11 +46,13 @@ func CoresValues() []string { return slices.Clone(coresValues) }
 
 // Ignored explains why a declaration is ignored.
 func Ignored(d state.Declared, why error) string {
-	return state.Truncate(fmt.Sprintf("pod %q, declared by policy %q, is ignored: %s", d.Namespace+"/"+d.Pod, d.Policy, units.OneLine(why)), maxIgnoredText, "")
+	return state.Truncate(fmt.Sprintf("pod %q, declared by policy %q, is ignored: %s", d.Namespace+"/"+d.Pod, d.Policy, units.OneLine(why)),
+		maxIgnoredText, "")
 }
 
 func (p *document) equal(o *document) bool {
-	return p != nil && p.Digest == o.Digest && slices.Equal(p.Declared, o.Declared) && slices.Equal(p.LeftOut, o.LeftOut) && reflect.DeepEqual(p.Lines, o.Lines) &&
+	return p != nil && p.Digest == o.Digest && slices.Equal(p.Declared, o.Declared) && slices.Equal(p.LeftOut, o.LeftOut) &&
+		reflect.DeepEqual(p.Lines, o.Lines) &&
 		reflect.DeepEqual(p.Isolation, o.Isolation) && slices.Equal(p.Gateways, o.Gateways) &&
 		reflect.DeepEqual(p.Conflicts, o.Conflicts) && slices.Equal(p.Unmatched, o.Unmatched)
 }
@@ -77,11 +79,13 @@ func (p *document) check() error {
 // dropInvalid moves invalid declarations from Declared to LeftOut, so that one tenant's mistake does not block
 // other tenants. It drops invalid thresholds in the same way.
 func (p *document) dropInvalid() {
-	uids, names := map[string]int{}, map[string]int{}
+	uids := map[string]int{}
+	names := map[string]int{}
 	for _, d := range p.Declared {
 		uids[d.PodUID]++
 		names[d.Namespace+"/"+d.Pod]++
 	}
+
 	p.Declared = slices.DeleteFunc(p.Declared, func(d state.Declared) bool {
 		err := checkDeclared(d)
 		switch {
@@ -93,18 +97,22 @@ func (p *document) dropInvalid() {
 		default:
 			return false
 		}
+
 		p.LeftOut = append(p.LeftOut, Ignored(d, err))
 		return true
 	})
 	if p.Lines != nil {
 		if err := p.Lines.Check(); err != nil || p.Lines.Class == "" {
-			p.LeftOut = append(p.LeftOut, state.Truncate(fmt.Sprintf("the thresholds of NodePool %q are ignored: %s", p.Lines.From, units.OneLine(cmp.Or(err, errors.New("no density class is specified")))), maxIgnoredText, ""))
+			p.LeftOut = append(p.LeftOut, state.Truncate(fmt.Sprintf("the thresholds of NodePool %q are ignored: %s", p.Lines.From,
+				units.OneLine(cmp.Or(err, errors.New("no density class is specified")))), maxIgnoredText, ""))
 			p.Lines = nil
 		}
 	}
+
 	if err := checkIsolation(p.Isolation); err != nil {
 		note := fmt.Sprintf("the isolation settings of NodePool %q are ignored: %v", p.Isolation.NodePool, err)
-		p.LeftOut, p.Isolation = append(p.LeftOut, state.Truncate(note, maxIgnoredText, "")), nil
+		p.LeftOut = append(p.LeftOut, state.Truncate(note, maxIgnoredText, ""))
+		p.Isolation = nil
 	}
 	if len(p.LeftOut) > 0 && !strings.HasSuffix(p.Digest, agentpb.Partial) {
 		p.Digest += agentpb.Partial
@@ -135,7 +143,8 @@ func checkDeclared(d state.Declared) error {
 	case !slices.Contains(state.Placements(), d.NUMA):
 		return fmt.Errorf("numa %q must be one of %q", d.NUMA, state.Placements())
 	case !slices.Contains(coresValues, d.Cores) || d.Cores != "" && !d.OneNode():
-		return fmt.Errorf("cores %q with numa %q is invalid: cores must be one of %q, and dedicated cores require a single NUMA node", d.Cores, d.NUMA, coresValues)
+		return fmt.Errorf("cores %q with numa %q is invalid: cores must be one of %q, and dedicated cores require a single NUMA node",
+			d.Cores, d.NUMA, coresValues)
 	case !slices.Contains([]string{"", "primary", "replica"}, d.Role):
 		return fmt.Errorf("role %q must be primary, replica or empty", d.Role)
 	case d.Probe != (state.ProbeSpec{}) && activeprobe.CheckSpec(d.Probe) != nil:
@@ -145,6 +154,7 @@ func checkDeclared(d state.Declared) error {
 	case len(d.Cluster) > maxCluster || !utf8.ValidString(d.Cluster) || strings.ContainsFunc(d.Cluster, unicode.IsControl):
 		return fmt.Errorf("cluster %q is not a name of at most %d bytes", d.Cluster, maxCluster)
 	}
+
 	if err := CheckStatements(d.Statements); err != nil {
 		return fmt.Errorf("statements: %w", err)
 	}

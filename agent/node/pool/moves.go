@@ -135,6 +135,7 @@ func (p *Pool) Elsewhere(m Member) (node int, ok bool) {
 	if err != nil || on.Len() != 1 {
 		return 0, false
 	}
+
 	grows := m.amounts()
 	for i := range p.members {
 		if p.members[i].ID == m.ID {
@@ -143,6 +144,7 @@ func (p *Pool) Elsewhere(m Member) (node int, ok bool) {
 			}
 		}
 	}
+
 	node = p.bestDestination(&m, on.First())
 	return node, node >= 0 && p.below(&p.domains[0], grows, state.PoolYellow)
 }
@@ -155,6 +157,7 @@ func (p *Pool) AboveBlue(m Member) (map[int]int64, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	above := map[int]int64{}
 	nodes := others.domains[1:]
 	for i := range nodes {
@@ -182,14 +185,17 @@ func (m *Member) part(parts int) amounts {
 // below the blue thresholds, or -1. It skips nodes without CPUs, and nodes with another member of m's
 // cluster, so that one node's failure cannot affect both.
 func (p *Pool) bestDestination(m *Member, exclude int) int {
-	node, least := -1, 0.0
+	node := -1
+	least := 0.0
 	for i := 1; i < len(p.domains); i++ {
 		q := &p.domains[i]
-		if q.node == exclude || q.capacity[cpu] <= 0 || q.capacity[memory] <= 0 || !p.below(q, m.amounts(), state.PoolFree) || p.hasClusterPeer(m, q.node) {
+		if q.node == exclude || q.capacity[cpu] <= 0 || q.capacity[memory] <= 0 || !p.below(q, m.amounts(), state.PoolFree) ||
+			p.hasClusterPeer(m, q.node) {
 			continue
 		}
 		if share := q.committed[memory] / q.capacity[memory]; node < 0 || share < least {
-			node, least = q.node, share
+			node = q.node
+			least = share
 		}
 	}
 	return node

@@ -35,15 +35,21 @@ func TestMovesConverge(t *testing.T) {
 			}
 			machine = append(machine, n)
 		}
+
 		var members []Member
 		for i := range rapid.IntRange(1, 16).Draw(t, "members") {
 			n := rapid.SampledFrom(machine)
 			members = append(members, Member{
-				ID: fmt.Sprint(i), CPUMillicores: rapid.Int64Range(0, 3000).Draw(t, "cpu"), MemoryBytes: rapid.Int64Range(0, 6).Draw(t, "memory") * gib,
+				ID:            fmt.Sprint(i),
+				CPUMillicores: rapid.Int64Range(0, 3000).Draw(t, "cpu"),
+				MemoryBytes:   rapid.Int64Range(0, 6).Draw(t, "memory") * gib,
 				// CPUs of one node and memory of another is what somebody else's hand leaves behind.
-				CPUs: n.Draw(t, "CPUs of").CPUs, MemoryNodes: fmt.Sprint(n.Draw(t, "on").ID), Order: rapid.IntRange(0, 2).Draw(t, "order"),
+				CPUs:        n.Draw(t, "CPUs of").CPUs,
+				MemoryNodes: fmt.Sprint(n.Draw(t, "on").ID),
+				Order:       rapid.IntRange(0, 2).Draw(t, "order"),
 			})
 		}
+
 		class := rapid.SampledFrom([]string{"dedicated", "standard", "dense"}).Draw(t, "class")
 		been := map[string]bool{}
 		look := func() *Pool {
@@ -58,11 +64,13 @@ func TestMovesConverge(t *testing.T) {
 				if m := &members[i]; m.ID == move.Instance {
 					require.Equal(t, fmt.Sprint(move.From), m.MemoryNodes)
 					been[m.ID+" on "+m.MemoryNodes] = true
-					m.CPUs, m.MemoryNodes = machine[move.To].CPUs, fmt.Sprint(move.To)
+					m.CPUs = machine[move.To].CPUs
+					m.MemoryNodes = fmt.Sprint(move.To)
 					require.NotEmpty(t, m.CPUs)
 					require.False(t, been[m.ID+" on "+m.MemoryNodes], "%+v goes back", move)
 				}
 			}
+
 			before, places := excess(now)
 			now = look()
 			after, left := excess(now)
@@ -73,7 +81,8 @@ func TestMovesConverge(t *testing.T) {
 }
 
 func TestMovesFollowPriority(t *testing.T) {
-	primary, replica := on(0, "primary", 1000, 5), on(0, "replica", 1000, 8)
+	primary := on(0, "primary", 1000, 5)
+	replica := on(0, "replica", 1000, 8)
 	primary.Order = 1
 	p, err := New(rules("dedicated"), nodes(), []Member{primary, replica, on(1, "c", 100, 1)})
 	require.NoError(t, err)
@@ -97,8 +106,11 @@ func TestUselessMovesAreNotProposed(t *testing.T) {
 }
 
 func TestMembersOfADatabaseClusterAreNotBroughtTogether(t *testing.T) {
-	a, b, c := on(0, "a", 1000, 5), on(0, "b", 1000, 8), on(1, "c", 100, 1)
-	a.Cluster, c.Cluster = "shop/orders", "shop/orders"
+	a := on(0, "a", 1000, 5)
+	b := on(0, "b", 1000, 8)
+	c := on(1, "c", 100, 1)
+	a.Cluster = "shop/orders"
+	c.Cluster = "shop/orders"
 	p, err := New(rules("dedicated"), nodes(), []Member{a, b, c})
 	require.NoError(t, err)
 	moves := p.State().Moves
@@ -129,8 +141,11 @@ func TestBlockedGrowthSuggestsANode(t *testing.T) {
 			}
 		})
 	}
+
 	// With others on both nodes the machine as a whole is too full.
-	all = []Member{on(0, "a", 100, 4), on(0, "b", 100, 12), {ID: "d", CPUMillicores: 100, MemoryBytes: 6 * gib, CPUs: "4-7", MemoryNodes: "1"}}
+	all = []Member{
+		on(0, "a", 100, 4), on(0, "b", 100, 12), {ID: "d", CPUMillicores: 100, MemoryBytes: 6 * gib, CPUs: "4-7", MemoryNodes: "1"},
+	}
 	p, err := New(rules("dedicated"), nodes(), all)
 	require.NoError(t, err)
 	_, ok := p.Elsewhere(on(0, "a", 100, 5))
@@ -178,12 +193,15 @@ func TestRecentlyMovedInstanceStays(t *testing.T) {
 			machine = append(machine, state.Node{ID: i, CPUs: cpus.String(), TotalBytes: 16 * gib})
 			topology.Nodes = append(topology.Nodes, numa.Node{ID: i, CPUs: cpus, MemTotalBytes: 16 * gib, MemFreeBytes: 16 * gib})
 		}
+
 		var members []Member
 		var placed []numa.Workload
 		for i := range rapid.IntRange(1, 16).Draw(t, "newcomers") {
 			m := Member{
-				ID: fmt.Sprint(i), CPUMillicores: rapid.Int64Range(0, 3000).Draw(t, "cpu"), MemoryBytes: rapid.Int64Range(0, 9).Draw(t, "memory") * gib,
-				Cluster: rapid.SampledFrom([]string{"", "orders"}).Draw(t, "cluster"),
+				ID:            fmt.Sprint(i),
+				CPUMillicores: rapid.Int64Range(0, 3000).Draw(t, "cpu"),
+				MemoryBytes:   rapid.Int64Range(0, 9).Draw(t, "memory") * gib,
+				Cluster:       rapid.SampledFrom([]string{"", "orders"}).Draw(t, "cluster"),
 			}
 			p, err := New(rules("dedicated"), machine, members)
 			require.NoError(t, err)
@@ -196,9 +214,12 @@ func TestRecentlyMovedInstanceStays(t *testing.T) {
 			if err != nil {
 				continue
 			}
+
 			r.Nodes = numa.NewCPUSet(there.Mems...)
-			m.CPUs, m.MemoryNodes = there.CPUs.String(), r.Nodes.String()
-			members, placed = append(members, m), append(placed, r.Workload)
+			m.CPUs = there.CPUs.String()
+			m.MemoryNodes = r.Nodes.String()
+			members = append(members, m)
+			placed = append(placed, r.Workload)
 			p, err = New(rules("dedicated"), machine, members)
 			require.NoError(t, err)
 			for _, move := range p.State().Moves {

@@ -74,10 +74,12 @@ func New(r Rules, nodes []state.Node, members []Member) (*Pool, error) {
 	if err := r.Check(); err != nil {
 		return nil, err
 	}
+
 	class, err := r.class()
 	if err != nil {
 		return nil, err
 	}
+
 	p := &Pool{
 		class: class.Name, from: r.From, thresholds: [resourceCount][]float64{r.CPU, r.Memory},
 		domains: []domain{{node: state.AllNodes}}, parts: map[[2]string][]amounts{},
@@ -89,6 +91,7 @@ func New(r Rules, nodes []state.Node, members []Member) (*Pool, error) {
 		}
 		p.domains = append(p.domains, domain{node: n.ID, cpus: cpus, installed: amounts{1000 * float64(cpus.Len()), float64(n.TotalBytes)}})
 	}
+
 	machine := &p.domains[0]
 	for i := range p.domains {
 		q := &p.domains[i]
@@ -99,6 +102,7 @@ func New(r Rules, nodes []state.Node, members []Member) (*Pool, error) {
 		}
 		q.capacity = amounts{q.installed[cpu] * class.CPU, q.installed[memory]}
 	}
+
 	machine.capacity = amounts{machine.installed[cpu] * class.CPU, machine.installed[memory]}
 	for _, m := range members {
 		if err := p.count(&m, 1); err != nil {
@@ -115,7 +119,9 @@ func (p *Pool) count(m *Member, sign float64) error {
 	if err != nil {
 		return err
 	}
-	has, reserved := m.amounts(), m.reserved()
+
+	has := m.amounts()
+	reserved := m.reserved()
 	for i := range p.domains {
 		for r := range has {
 			p.domains[i].committed[r] += sign * shares[i][r] * has[r]
@@ -131,14 +137,17 @@ func (p *Pool) shares(m *Member) ([]amounts, error) {
 	if known := p.parts[key]; known != nil {
 		return known, nil
 	}
+
 	cpus, err := numa.ParseCPUSet(m.CPUs)
 	if err != nil {
 		return nil, fmt.Errorf("read CPUs of %q: %w", m.ID, err)
 	}
+
 	nodes, err := numa.ParseCPUSet(m.MemoryNodes)
 	if err != nil {
 		return nil, fmt.Errorf("read memory nodes of %q: %w", m.ID, err)
 	}
+
 	out := make([]amounts, len(p.domains))
 	var sum amounts
 	for i := 1; i < len(p.domains); i++ {
@@ -153,11 +162,13 @@ func (p *Pool) shares(m *Member) ([]amounts, error) {
 		sum[cpu] += out[i][cpu]
 		sum[memory] += out[i][memory]
 	}
+
 	for i := 1; i < len(out); i++ {
 		for r := range sum {
 			out[i][r] /= max(1, sum[r])
 		}
 	}
+
 	out[0] = amounts{1, 1}
 	p.parts[key] = out
 	return out, nil
@@ -166,7 +177,8 @@ func (p *Pool) shares(m *Member) ([]amounts, error) {
 // level returns the highest threshold that resource r of q exceeds.
 func (p *Pool) level(q *domain, r resource) state.PoolLevel {
 	const rounding = 1e-9
-	l, share := p.thresholds[r], q.committed[r]/q.capacity[r]-rounding
+	l := p.thresholds[r]
+	share := q.committed[r]/q.capacity[r] - rounding
 	switch {
 	case share > l[2]:
 		return state.PoolRed
@@ -186,6 +198,7 @@ func (p *Pool) State() *state.Pool {
 	if len(places) == 2 {
 		places = places[:1]
 	}
+
 	for i := range places {
 		q := &places[i]
 		for r := range resourceCount {
@@ -235,10 +248,12 @@ func (p *Pool) Room(m Member) (processors, bytes Room, err error) {
 	if err != nil {
 		return Room{}, Room{}, err
 	}
+
 	others, err := p.without(m.ID)
 	if err != nil {
 		return Room{}, Room{}, err
 	}
+
 	var rooms [resourceCount]Room
 	for r := range resourceCount {
 		most := math.Inf(1)
@@ -249,7 +264,12 @@ func (p *Pool) Room(m Member) (processors, bytes Room, err error) {
 			}
 			if here := (p.thresholds[r][2]*q.capacity[r] - q.committed[r]) / shares[i][r]; here < most {
 				most = here
-				rooms[r] = Room{Most: int64(max(0, here+1e-6)), Node: q.node, Red: p.thresholds[r][2], Reserved: int64(math.Round(q.reserved[r]))}
+				rooms[r] = Room{
+					Most:     int64(max(0, here+1e-6)),
+					Node:     q.node,
+					Red:      p.thresholds[r][2],
+					Reserved: int64(math.Round(q.reserved[r])),
+				}
 			}
 		}
 	}

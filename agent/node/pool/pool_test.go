@@ -73,6 +73,7 @@ func TestInvalidRulesAreRejected(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { require.ErrorContains(t, c.rules.Check(), c.says) })
 	}
+
 	_, err := New(Default(), nodes(), nil)
 	require.Error(t, err, "no class, no table")
 }
@@ -102,9 +103,11 @@ func TestHeadroomIsThatOfTheFullestScope(t *testing.T) {
 func drawMembers(t *rapid.T) []Member {
 	var members []Member
 	for i := range rapid.IntRange(0, 12).Draw(t, "members") {
-		m := on(rapid.IntRange(0, 1).Draw(t, "node"), fmt.Sprint(i), rapid.Int64Range(0, 4000).Draw(t, "cpu"), rapid.Int64Range(0, 8).Draw(t, "memory"))
+		m := on(rapid.IntRange(0, 1).Draw(t, "node"), fmt.Sprint(i), rapid.Int64Range(0, 4000).Draw(t, "cpu"),
+			rapid.Int64Range(0, 8).Draw(t, "memory"))
 		if rapid.Bool().Draw(t, "everywhere") {
-			m.CPUs, m.MemoryNodes = "", "0-1"
+			m.CPUs = ""
+			m.MemoryNodes = "0-1"
 		}
 		members = append(members, m)
 	}
@@ -120,12 +123,14 @@ func TestHeadroomEndsAtTheRedThreshold(t *testing.T) {
 		require.NoError(t, err)
 		red := func(more, bytes int64) bool {
 			me := &members[len(members)-1]
-			me.CPUMillicores, me.MemoryBytes = cpu.Most+more, memory.Most+bytes
+			me.CPUMillicores = cpu.Most + more
+			me.MemoryBytes = memory.Most + bytes
 			p, err := New(rules("standard"), nodes(), members)
 			require.NoError(t, err)
 			s := p.State()
 			for _, q := range s.Places {
-				if q.Level == state.PoolRed && (q.Node == 1 || q.Node == state.AllNodes) && (q.Resource == state.PoolCPU && cpu.Most > 0 || q.Resource == state.PoolMemory && memory.Most > 0) {
+				if q.Level == state.PoolRed && (q.Node == 1 || q.Node == state.AllNodes) &&
+					(q.Resource == state.PoolCPU && cpu.Most > 0 || q.Resource == state.PoolMemory && memory.Most > 0) {
 					return true
 				}
 			}
@@ -135,6 +140,7 @@ func TestHeadroomEndsAtTheRedThreshold(t *testing.T) {
 		if cpu.Most > 0 {
 			require.True(t, red(2, 0))
 		}
+
 		if memory.Most > 0 {
 			require.True(t, red(0, 64<<10))
 		}
@@ -149,11 +155,15 @@ func TestTheSmallestMoveThatHelpsIsProposed(t *testing.T) {
 		"nothing is above yellow": {[]Member{on(0, "a", 2000, 8)}, nil},
 		"the smallest that helps": {
 			[]Member{on(0, "big", 1000, 8), on(0, "mid", 1000, 5), on(0, "tiny", 10, 1), on(1, "c", 100, 1)},
-			[]state.PoolMove{{Instance: "mid", From: 0, To: 1, Gain: "memory committed on node 0 falls from 88% to 56% (yellow threshold 80%)"}},
+			[]state.PoolMove{
+				{Instance: "mid", From: 0, To: 1, Gain: "memory committed on node 0 falls from 88% to 56% (yellow threshold 80%)"},
+			},
 		},
 		"the largest where none is enough": {
 			[]Member{on(0, "big", 1000, 12), on(0, "b", 500, 4), on(0, "c", 500, 3), on(1, "d", 100, 8)},
-			[]state.PoolMove{{Instance: "c", From: 0, To: 1, Gain: "memory committed on node 0 falls from 119% to 100% (yellow threshold 80%)"}},
+			[]state.PoolMove{
+				{Instance: "c", From: 0, To: 1, Gain: "memory committed on node 0 falls from 119% to 100% (yellow threshold 80%)"},
+			},
 		},
 		"no room elsewhere":              {[]Member{on(0, "a", 1000, 15), on(1, "b", 1000, 15)}, nil},
 		"who is everywhere stays so":     {[]Member{{ID: "a", MemoryBytes: 31 * gib}}, nil},
@@ -176,9 +186,11 @@ func TestAMoveNeverFillsItsTarget(t *testing.T) {
 			moved := append([]Member(nil), members...)
 			for i := range moved {
 				if moved[i].ID == m.Instance {
-					moved[i].CPUs, moved[i].MemoryNodes = nodes()[m.To].CPUs, fmt.Sprint(m.To)
+					moved[i].CPUs = nodes()[m.To].CPUs
+					moved[i].MemoryNodes = fmt.Sprint(m.To)
 				}
 			}
+
 			after, err := New(rules("standard"), nodes(), moved)
 			require.NoError(t, err)
 			for _, q := range after.State().Places {
@@ -195,6 +207,7 @@ func BenchmarkRoom(b *testing.B) {
 	for i := range 200 {
 		members = append(members, on(i%2, fmt.Sprint(i), 100, 1))
 	}
+
 	for b.Loop() {
 		p, err := New(rules("dense"), nodes(), members)
 		if err != nil {

@@ -58,6 +58,7 @@ func (r Rules) Check() error {
 	if r.Overcommit != 0 && !(r.Overcommit >= 1 && r.Overcommit <= maxOvercommit) {
 		errs = append(errs, fmt.Errorf("CPU overcommit %v must be between 1 and %d", r.Overcommit, maxOvercommit))
 	}
+
 	for _, l := range []struct {
 		of    string
 		lines []float64

@@ -67,6 +67,7 @@ func Conflict(err error) error {
 	if !errors.As(err, &held) {
 		return err
 	}
+
 	what := held.Target
 	if filepath.IsAbs(what) {
 		what = filepath.Base(what) // a control file; the message already names the instance

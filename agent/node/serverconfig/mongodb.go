@@ -12,7 +12,10 @@ import (
 // wiredTigerCacheBytes returns the size of MongoDB's cache. The default depends on the memory that the server has found
 // at its start, which is not known.
 func (s *server) wiredTigerCacheBytes() (int64, error) {
-	const smallestBytes, largestGB = 256 << 20, 10_000
+	const (
+		smallestBytes = 256 << 20
+		largestGB     = 10_000
+	)
 	args, err := s.arguments()
 	if err != nil {
 		return 0, err

@@ -84,10 +84,12 @@ func (s *server) bufferPoolBytes() (int64, error) {
 	if o.values[poolSize] == "" && o.enabled("innodb_dedicated_server") {
 		return 0, errors.New("innodb_dedicated_server has chosen the size")
 	}
+
 	size, err := o.number(poolSize, defaultPoolBytes)
 	if err != nil {
 		return 0, err
 	}
+
 	for _, value := range o.possiblePools {
 		possible, err := mysqlBytes(poolSize, value)
 		if err != nil {
@@ -113,7 +115,10 @@ func (s *server) fewestPoolInstances() int64 {
 
 // roundToChunks rounds a size up as MySQL does.
 func (o *mysqlOptions) roundToChunks(size, defaultInstances int64) (int64, error) {
-	const severalInstancesFrom, maxInstances = 1 << 30, 64
+	const (
+		severalInstancesFrom = 1 << 30
+		maxInstances         = 64
+	)
 	chunk, err := o.number(poolChunk, defaultPoolBytes)
 	if err != nil {
 		return 0, err

@@ -24,6 +24,7 @@ func (r Reader) CheckPersistence(in *state.Instance) error {
 	default:
 		err = s.checkWiredTigerFiles()
 	}
+
 	if err != nil {
 		return err
 	}

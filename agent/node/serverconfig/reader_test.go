@@ -51,7 +51,10 @@ func (p process) start(t *testing.T) (Reader, *state.Instance) {
 func shell(script string) []string { return []string{"bash", "-c", script} }
 
 func TestCacheSizes(t *testing.T) {
-	const myCnf, pool = "root/etc/my.cnf", "\ninnodb_buffer_pool_size="
+	const (
+		myCnf = "root/etc/my.cnf"
+		pool  = "\ninnodb_buffer_pool_size="
+	)
 	for name, c := range map[string]struct {
 		process
 		mib int64

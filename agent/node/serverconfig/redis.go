@@ -28,10 +28,12 @@ func (s *server) maxMemoryBytes() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	value, set := settings["maxmemory"]
 	if !set { // operators set it with CONFIG SET
 		return 0, errors.New("its arguments and files do not set maxmemory")
 	}
+
 	size, err := parseBytes("maxmemory", value, redisUnits)
 	if err == nil && size == 0 {
 		return 0, servercache.ErrUnlimited
@@ -173,6 +175,7 @@ func (s *server) redisArguments() ([]string, error) {
 	if s.Pods == nil {
 		return nil, errors.New("it has replaced its command line with a title")
 	}
+
 	for _, pod := range s.Pods() {
 		if pod.UID == s.PodUID && pod.Command != nil {
 			return redisArgumentsIn(pod.Command(s.Container))

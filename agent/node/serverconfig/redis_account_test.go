@@ -15,7 +15,10 @@ func TestARedisAccountMustSurviveARestart(t *testing.T) {
 	hash := sha256.Sum256([]byte("secret"))
 	saved := fmt.Sprintf("user default on nopass\nuser mooring on #%x +info\n", hash)
 	const emptyDir = "1 0 0:9 / / rw - overlay overlay rw\n2 1 8:1 /pods/u/volumes/kubernetes.io~empty-dir/d /data rw - ext4 /dev/sda1 rw\n"
-	const absent, temporary = "neither its ACL file", "not on a persistent volume"
+	const (
+		absent    = "neither its ACL file"
+		temporary = "not on a persistent volume"
+	)
 
 	for name, c := range map[string]struct {
 		process

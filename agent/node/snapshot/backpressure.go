@@ -45,7 +45,14 @@ type Backpressure struct {
 
 // Backpressure starts to monitor an instance. Its averages so far are the baseline.
 func (st *Store) Backpressure(id string, log *slog.Logger) *Backpressure {
-	c := &Backpressure{snapshots: st, log: log, id: id, last: st.Latest(), current: make([]float64, len(indicators)), baseline: make([]float64, len(indicators))}
+	c := &Backpressure{
+		snapshots: st,
+		log:       log,
+		id:        id,
+		last:      st.Latest(),
+		current:   make([]float64, len(indicators)),
+		baseline:  make([]float64, len(indicators)),
+	}
 	if in := c.find(c.last); in != nil {
 		for i, s := range indicators {
 			if waited, over := s.of(in, c.last.Time); over > 0 {
@@ -62,10 +69,12 @@ func (c *Backpressure) Wait(ctx context.Context) {
 	if c.snapshots.Latest() == c.last {
 		return
 	}
+
 	why := c.check()
 	if why == "" {
 		return
 	}
+
 	c.log.Info("memory migration or reclaim paused", "component", "agent", "instance", c.id, "reason", why)
 	for range 2 {
 		select {
@@ -75,6 +84,7 @@ func (c *Backpressure) Wait(ctx context.Context) {
 			return
 		}
 	}
+
 	for i := range indicators {
 		c.baseline[i] = max(c.baseline[i], c.current[i])
 	}
@@ -94,12 +104,15 @@ func (c *Backpressure) find(s *state.Snapshot) *state.InstanceStatus {
 // check compares the latest snapshot with the previous one. It returns the name of the first indicator
 // that triggers, or "".
 func (c *Backpressure) check() string {
-	before, now := c.last, c.snapshots.Latest()
+	before := c.last
+	now := c.snapshots.Latest()
 	c.last = now
-	was, is := c.find(before), c.find(now)
+	was := c.find(before)
+	is := c.find(now)
 	if was == nil || is == nil {
 		return ""
 	}
+
 	sign := ""
 	for i, s := range indicators {
 		waited, over := s.of(is, now.Time)

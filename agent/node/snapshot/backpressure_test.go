@@ -22,7 +22,9 @@ type suffering struct {
 
 func (s *suffering) look() {
 	const turn = time.Second
-	s.next.Operations = []state.Operation{{Name: "select", Count: s.next.Operations[0].Count + 100, Sum: s.next.Operations[0].Sum + 100*s.mean}}
+	s.next.Operations = []state.Operation{
+		{Name: "select", Count: s.next.Operations[0].Count + 100, Sum: s.next.Operations[0].Sum + 100*s.mean},
+	}
 	some := s.next.Usage.Group.Pressure.Memory.Some + time.Duration(s.pressure*float64(turn))
 	s.next.Usage = &state.Usage{Group: &state.GroupUsage{Pressure: &state.Pressure{Memory: state.Stall{Some: some}}}}
 	s.snapshots.Publish(&state.Snapshot{Time: time.Now(), Instances: []state.InstanceStatus{s.next}})
@@ -38,8 +40,13 @@ func TestMovingWaitsWhileTheInstanceSuffersFromIt(t *testing.T) {
 		"not for what is slower and quick":     {quiet: 50 * time.Microsecond, mean: 900 * time.Microsecond},
 		"for statements that take longer":      {quiet: 2 * time.Millisecond, mean: 40 * time.Millisecond, paused: 2 * time.Second},
 		"for quick ones that take much longer": {quiet: 300 * time.Microsecond, mean: 2 * time.Millisecond, paused: 2 * time.Second},
-		"for memory that is waited for":        {quiet: 2 * time.Millisecond, mean: 5 * time.Millisecond, pressure: 0.3, paused: 2 * time.Second},
-		"not for a moment's wait of memory":    {quiet: 2 * time.Millisecond, mean: 5 * time.Millisecond, pressure: 0.05},
+		"for memory that is waited for": {
+			quiet:    2 * time.Millisecond,
+			mean:     5 * time.Millisecond,
+			pressure: 0.3,
+			paused:   2 * time.Second,
+		},
+		"not for a moment's wait of memory": {quiet: 2 * time.Millisecond, mean: 5 * time.Millisecond, pressure: 0.05},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -64,7 +71,8 @@ func TestMovingWaitsWhileTheInstanceSuffersFromIt(t *testing.T) {
 					}
 				}
 				require.Zero(t, wait(), "nothing new is known")
-				s.mean, s.pressure = tt.mean, tt.pressure
+				s.mean = tt.mean
+				s.pressure = tt.pressure
 				time.Sleep(time.Second)
 				s.look()
 				require.Equal(t, tt.paused, wait())

@@ -31,7 +31,8 @@ func (h *health) start(interval time.Duration) {
 func (h *health) published() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.ticked, h.advanced = time.Now(), time.Now()
+	h.ticked = time.Now()
+	h.advanced = time.Now()
 }
 
 func (h *health) overdue(age time.Duration) bool {
@@ -42,7 +43,8 @@ func (h *health) overdue(age time.Duration) bool {
 func (h *health) Advance(collector string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.collector, h.advanced = collector, time.Now()
+	h.collector = collector
+	h.advanced = time.Now()
 }
 
 // Stale returns an error if the latest snapshot is too old to describe the present.

@@ -87,9 +87,11 @@ func (p *Lanes) Update(before *state.Snapshot, now time.Time, requested bool, ne
 	default:
 		p.node = OnlyTotals
 	}
+
 	if p.depths == nil {
 		p.depths = map[string]Depth{}
 	}
+
 	for i := range before.Instances {
 		in := &before.Instances[i]
 		if inTrouble(in) {
@@ -115,7 +117,8 @@ func (p *Lanes) applyAttention(now time.Time) {
 }
 
 func inTrouble(in *state.InstanceStatus) bool {
-	v, r := &in.Interval, &in.Resources
+	v := &in.Interval
+	r := &in.Resources
 	if in.Err != "" || v.Disturbed() || v.Restarted || v.OOMKills > 0 {
 		return true
 	}
@@ -125,13 +128,16 @@ func inTrouble(in *state.InstanceStatus) bool {
 	if r.MemoryLimitBytes > 0 && r.MemoryInUseBytes >= r.MemoryLimitBytes/100*fullMemoryPercent {
 		return true
 	}
+
 	if in.Statements != nil && len(in.Statements.Running) > 0 {
 		return true
 	}
+
 	suffers := func(n state.NoisyNeighbor) bool { return n.Until.IsZero() }
 	if in.Isolation != nil && (in.Isolation.Capped || slices.ContainsFunc(in.Isolation.Neighbors, suffers)) {
 		return true
 	}
+
 	active := func(f state.Finding) bool { return f.Until.IsZero() }
 	return in.Diagnosis != nil && slices.ContainsFunc(in.Diagnosis.Findings, active)
 }

@@ -54,7 +54,8 @@ func TestDepthFollowsTheInstance(t *testing.T) {
 
 func TestStepsRequestsAndGuardsGetDetails(t *testing.T) {
 	var p Lanes
-	node, now := nodeOf(state.InstanceStatus{}, SmallNode+1), time.Now()
+	node := nodeOf(state.InstanceStatus{}, SmallNode+1)
+	now := time.Now()
 	depths := func() []Depth { return []Depth{p.Of("0"), p.Of("1"), p.Of("2"), p.Of("new")} }
 
 	p.Watch("0", now)

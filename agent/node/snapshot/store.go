@@ -87,7 +87,9 @@ func (st *Store) Complete() *state.Snapshot {
 	if snap := st.Latest(); !hasDeferred(snap) || st.Stale() != nil {
 		return snap
 	}
-	reply, timeout := make(chan *state.Snapshot, 1), time.After(completeTimeout)
+
+	reply := make(chan *state.Snapshot, 1)
+	timeout := time.After(completeTimeout)
 	for requests := st.requests; ; requests = nil {
 		select {
 		case requests <- reply:
@@ -116,6 +118,7 @@ func (st *Store) Refresh(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
+
 	select {
 	case <-done:
 	case <-ctx.Done():
@@ -144,12 +147,14 @@ func (st *Store) Target(ref, podUID string) (*state.Snapshot, *state.InstanceSta
 	if s == nil {
 		return nil, nil, reject.Refused(errors.New("the agent has not finished its first discovery scan; retry in a few seconds"))
 	}
+
 	in, err := s.Find(ref)
 	if err != nil {
 		return nil, nil, reject.Invalid(err)
 	}
 	if podUID != "" && in.PodUID != podUID {
-		return nil, nil, reject.Refused(fmt.Errorf("instance %q belongs to a pod with UID %q, not %q: the pod was recreated", in.ID, in.PodUID, podUID))
+		return nil, nil, reject.Refused(fmt.Errorf("instance %q belongs to a pod with UID %q, not %q: the pod was recreated", in.ID,
+			in.PodUID, podUID))
 	}
 	if in.Cgroup.Shared != "" {
 		return nil, nil, reject.Refused(fmt.Errorf("cannot change %q because its cgroup is shared: %s", in.ID, in.Cgroup.Shared))

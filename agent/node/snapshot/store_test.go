@@ -32,6 +32,7 @@ func TestRequestsShareOneCompleteTick(t *testing.T) {
 					assert.Equal(t, want, snap.Epoch)
 				})
 			}
+
 			requests.Wait()
 			time.Sleep(time.Second)
 		}

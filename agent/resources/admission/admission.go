@@ -31,24 +31,32 @@ func (le *Ledger) CheckGrowth(snap *state.Snapshot, in *state.InstanceStatus, wa
 	if err := checkSize(snap, in, want, o.GivesBack, o.Unlimited); err != nil || o.GivesBack || !lines && len(snap.Nodes) < 2 {
 		return err
 	}
+
 	now := *in
 	in = &now
 	le.readLimits(in, resourceSet{cpu: true, memory: true})
-	grows := resourceSet{cpu: larger(want.CPUMillicores, in.Resources.CPUMillicores), memory: larger(want.MemoryBytes, in.Resources.MemoryLimitBytes)}
+	grows := resourceSet{
+		cpu:    larger(want.CPUMillicores, in.Resources.CPUMillicores),
+		memory: larger(want.MemoryBytes, in.Resources.MemoryLimitBytes),
+	}
 	if grows == (resourceSet{}) {
 		return nil
 	}
+
 	if !lines {
 		return le.checkPin(snap, in, want, grows)
 	}
+
 	p, err := le.Pool(snap.Nodes, le.reread(snap, grows))
 	if err != nil {
 		return fmt.Errorf("resize %q: compute the node's pool usage: %w", in.ID, err)
 	}
+
 	cpu, memory, err := p.Room(le.Member(in))
 	if err != nil {
 		return fmt.Errorf("resize %q: compute the node's pool usage: %w", in.ID, err)
 	}
+
 	for _, c := range []struct {
 		want *int64
 		has  int64
@@ -67,6 +75,7 @@ func (le *Ledger) CheckGrowth(snap *state.Snapshot, in *state.InstanceStatus, wa
 				"old", c.text(c.has), "new", c.text(*c.want), "room", c.text(c.room.Most))
 			continue
 		}
+
 		room := fmt.Sprintf("the maximum is %s", c.text(c.room.Most))
 		if c.room.Most <= c.has {
 			room = fmt.Sprintf("it cannot grow beyond its current %s", c.text(c.has))
@@ -77,6 +86,7 @@ func (le *Ledger) CheckGrowth(snap *state.Snapshot, in *state.InstanceStatus, wa
 		if node, ok := p.Elsewhere(le.grown(in, want)); ok && c.room.Node != state.AllNodes {
 			room += fmt.Sprintf("; NUMA node %d has enough capacity", node)
 		}
+
 		return reject.Because(agentpb.Rejection_ABOVE_RED_LINE, "; see `mooringctl pool`, or pass --above-red to override",
 			reject.NoRoom(fmt.Errorf("resize %q: a %s limit of %s would put %s above its red line threshold of %.0f%%: %s",
 				in.ID, c.of, c.text(*c.want), host.DescribePlace(c.room.Node), 100*c.room.Red, room)))
@@ -111,8 +121,10 @@ func checkSize(snap *state.Snapshot, in *state.InstanceStatus, want cgroup.Size,
 		return reject.Invalid(fmt.Errorf("resize %q: specify a CPU limit, a memory limit or both", in.ID))
 	}
 	if len(snap.Nodes) == 0 {
-		return reject.Refused(fmt.Errorf("resize %q: cannot read the machine's capacity; see the topology collector in `mooringctl status`", in.ID))
+		return reject.Refused(
+			fmt.Errorf("resize %q: cannot read the machine's capacity; see the topology collector in `mooringctl status`", in.ID))
 	}
+
 	var cpus, memory int64
 	for _, n := range snap.Nodes {
 		set, err := numa.ParseCPUSet(n.CPUs)
@@ -122,6 +134,7 @@ func checkSize(snap *state.Snapshot, in *state.InstanceStatus, want cgroup.Size,
 		cpus += int64(set.Len())
 		memory += n.TotalBytes
 	}
+
 	if c := want.CPUMillicores; c != nil {
 		switch {
 		case *c < 10 && !(allowUnlimited && *c == 0):
@@ -132,6 +145,7 @@ func checkSize(snap *state.Snapshot, in *state.InstanceStatus, want cgroup.Size,
 					in.ID, units.CPU(*c), units.CPU(cpus*1000)))
 		}
 	}
+
 	if m := want.MemoryBytes; m != nil {
 		switch {
 		case *m < 0, *m == 0 && !allowUnlimited:
@@ -165,6 +179,7 @@ func checkNUMACapacity(nodes []state.Node, in *state.InstanceStatus, want cgroup
 	if !ok || on.Len() == host.UsableNodes(nodes) || host.Declared(in).NUMA == state.NUMAMinimalNodes {
 		return nil
 	}
+
 	var cpu, memory int64
 	for _, n := range nodes {
 		if on.Contains(n.ID) {
@@ -172,18 +187,24 @@ func checkNUMACapacity(nodes []state.Node, in *state.InstanceStatus, want cgroup
 			if err != nil {
 				return fmt.Errorf("read CPUs of node %d: %w", n.ID, err)
 			}
-			cpu, memory = cpu+1000*int64(cpus.Len()), memory+n.TotalBytes
+			cpu = cpu + 1000*int64(cpus.Len())
+			memory = memory + n.TotalBytes
 		}
 	}
-	asked, has := "", ""
+
+	asked := ""
+	has := ""
 	switch {
 	case grows.cpu && *want.CPUMillicores > cpu:
-		asked, has = units.CPU(*want.CPUMillicores), units.CPU(cpu)
+		asked = units.CPU(*want.CPUMillicores)
+		has = units.CPU(cpu)
 	case grows.memory && *want.MemoryBytes > memory:
-		asked, has = units.Memory(*want.MemoryBytes), units.Memory(memory)
+		asked = units.Memory(*want.MemoryBytes)
+		has = units.Memory(memory)
 	default:
 		return nil
 	}
+
 	return noRoom(agentpb.Rejection_ABOVE_NUMA_NODE, fmt.Errorf(
 		"resize %q: a limit of %s exceeds the %s of %s, where it is: set numa: MinimalNodes in its DatabasePolicy, "+
 			"or %s", in.ID, asked, has, "NUMA "+host.DescribeNodes(on), unpinAdvice(in)))

@@ -116,11 +116,14 @@ func (le *Ledger) Member(in *state.InstanceStatus) pool.Member {
 	if m.CPUMillicores == 0 {
 		m.CPUMillicores = le.profiles.Book().CPUPeak(in.ID)
 	}
+
 	if m.MemoryBytes == 0 {
 		m.MemoryBytes = in.Resources.MemoryInUseBytes
 	}
+
 	cpu, memory := le.reserves.of(in.ID, le.host.Uptime)
-	m.ReservedCPU, m.ReservedMemory = max(0, cpu-m.CPUMillicores), max(0, memory-m.MemoryBytes)
+	m.ReservedCPU = max(0, cpu-m.CPUMillicores)
+	m.ReservedMemory = max(0, memory-m.MemoryBytes)
 	m.CPUMillicores += m.ReservedCPU
 	m.MemoryBytes += m.ReservedMemory
 	return m
@@ -163,7 +166,8 @@ func (le *Ledger) readLimits(in *state.InstanceStatus, of resourceSet) {
 		return
 	}
 	if r, err := le.host.Stat(&in.Instance); err == nil {
-		in.Resources, in.Err = r, ""
+		in.Resources = r
+		in.Err = ""
 	}
 }
 
@@ -173,17 +177,22 @@ func (le *Ledger) RaiseLimit(snap *state.Snapshot, raise profile.Advice) []strin
 	if err != nil || snap.Pool == nil {
 		return nil
 	}
+
 	p, err := le.Pool(snap.Nodes, snap.Instances)
 	if err != nil {
 		return nil // the snapshot's collector has already reported the error
 	}
+
 	cpu, memory, err := p.Room(le.Member(in))
 	if err != nil {
 		return nil
 	}
-	room, unit := cpu, units.CPU
+
+	room := cpu
+	unit := units.CPU
 	if raise.Resource == profile.Memory {
-		room, unit = memory, units.Memory
+		room = memory
+		unit = units.Memory
 	}
 	if room.Most >= raise.Proposed {
 		return nil

@@ -31,6 +31,7 @@ func (l *limitFiles) sync(instances []state.InstanceStatus, open func(*state.Ins
 		if in.Cgroup.Shared != "" || l.by[in.Cgroup.ID] != nil || uint64(len(l.by)+1)*cgroup.LimitFiles > files.Cur/4 {
 			continue
 		}
+
 		g, err := open(&in.Instance)
 		if err != nil {
 			continue // the snapshot reports this error
@@ -39,6 +40,7 @@ func (l *limitFiles) sync(instances []state.InstanceStatus, open func(*state.Ins
 			l.by[in.Cgroup.ID] = f
 		}
 	}
+
 	for id, f := range l.by {
 		if !here[id] {
 			_ = f.Close() // the files are read-only
@@ -63,6 +65,7 @@ func (l *limitFiles) read(id uint64, r *state.Resources, of resourceSet) bool {
 		renew(&r.CPUMillicores, f.CPUMillicores)
 		renew(&r.CPUs, f.CPUs)
 	}
+
 	if of.memory {
 		renew(&r.MemoryLimitBytes, f.MemoryBytes)
 		renew(&r.MemoryNodes, f.MemoryNodes)

@@ -99,22 +99,26 @@ func (p *Profiles) Save() error {
 func (p *Profiles) Report(next *state.Snapshot) {
 	p.book.Add(next)
 	if next.Time.Sub(p.advised).Abs() >= adviseEvery {
-		p.advised, p.advice = next.Time, map[string]*state.Advice{}
+		p.advised = next.Time
+		p.advice = map[string]*state.Advice{}
 		p.weekly = map[string][]uint32{}
 		for i := range next.Instances {
 			if in := &next.Instances[i]; !in.MonitoredOnly() {
 				p.weekly[in.ID] = p.book.WeeklyCPU(in.ID)
 			}
 		}
+
 		for _, x := range p.book.Advise(Subjects(next), "", false) {
 			a := p.advice[x.Instance]
 			if a == nil {
 				a = &state.Advice{}
 				p.advice[x.Instance] = a
 			}
+
 			switch {
 			case x.Kind == profile.Partner:
-				a.Partner, a.Complement = x.Partner, x.Complement
+				a.Partner = x.Partner
+				a.Complement = x.Complement
 			case x.Resource == profile.CPU:
 				a.CPUMillicores = x.Proposed
 			default:
@@ -122,6 +126,7 @@ func (p *Profiles) Report(next *state.Snapshot) {
 			}
 		}
 	}
+
 	for i := range next.Instances {
 		next.Instances[i].Advice = p.advice[next.Instances[i].ID]
 		next.Instances[i].WeeklyMillicores = p.weekly[next.Instances[i].ID]

@@ -40,13 +40,15 @@ func (le *Ledger) Reserve(ref string, want cgroup.Size, period time.Duration, o 
 		return "", err
 	}
 	if period < 0 || period > maxReservation {
-		return "", reject.Invalid(fmt.Errorf("cannot reserve capacity for %q for %v: the period must be 0 to %v, and can be renewed", in.ID, period, maxReservation))
+		return "", reject.Invalid(fmt.Errorf("cannot reserve capacity for %q for %v: the period must be 0 to %v, and can be renewed", in.ID,
+			period, maxReservation))
 	}
 	if period > 0 {
 		if err := checkSize(snap, in, want, o.Grows, false); err != nil {
 			return "", err
 		}
 	}
+
 	if more := growthOf(want, &in.Resources); o.Grows && period > 0 && more != (cgroup.Size{}) {
 		tx := le.writer.LockInstance(in.ID)
 		defer tx.Unlock() // no other instance can grow until the reservation is recorded
@@ -57,12 +59,14 @@ func (le *Ledger) Reserve(ref string, want cgroup.Size, period time.Duration, o 
 	if o.DryRun {
 		return in.ID, nil
 	}
+
 	le.reserves.mu.Lock()
 	defer le.reserves.mu.Unlock()
 	if period == 0 {
 		delete(le.reserves.by, in.ID)
 		return in.ID, nil
 	}
+
 	kept := reservation{until: le.host.Uptime() + period}
 	if want.CPUMillicores != nil {
 		kept.cpu = *want.CPUMillicores
@@ -70,6 +74,7 @@ func (le *Ledger) Reserve(ref string, want cgroup.Size, period time.Duration, o 
 	if want.MemoryBytes != nil {
 		kept.memory = *want.MemoryBytes
 	}
+
 	le.reserves.by[in.ID] = kept
 	return in.ID, nil
 }

@@ -43,7 +43,8 @@ func TestWaitsIncludeRunningStatements(t *testing.T) {
 	before := &state.Statements{}
 	require.Equal(t, sizing.Waits{OnCPU: 1, ForCPU: 2, Disk: 3, Client: 4, Asleep: 5}, waitsOf(v, before, before))
 	locked := &state.Statements{OldestInFlight: 2 * s, Load: state.TimeSplit{Asleep: 8 * s}}
-	v.HasLong, v.Elapsed = true, locked.Load
+	v.HasLong = true
+	v.Elapsed = locked.Load
 	require.Equal(t, sizing.Waits{Asleep: 8}, waitsOf(v, before, locked))
 }
 
@@ -53,7 +54,8 @@ func TestUnattributedTimeIsALockWaitOnlyIfTheServerSaysSo(t *testing.T) {
 	in := &state.InstanceStatus{Statements: &state.Statements{
 		OldestInFlight: 2 * time.Second, Load: state.TimeSplit{Unattributed: 8 * time.Second},
 	}}
-	v.HasLong, v.Elapsed = true, in.Statements.Load
+	v.HasLong = true
+	v.Elapsed = in.Statements.Load
 	in.Resources.CPUUsage = 1
 	require.Equal(t, sizing.Waits{Unknown: 8}, sampleOf(v, before, in).Waits)
 	in.Sessions = &state.Sessions{Blocking: &state.Blocking{Waiting: 6}}
@@ -62,7 +64,8 @@ func TestUnattributedTimeIsALockWaitOnlyIfTheServerSaysSo(t *testing.T) {
 
 func TestWaitsOmitMaintenance(t *testing.T) {
 	const s = time.Second
-	own, others := state.TimeSplit{CPU: s, RunQueue: 3 * s}, state.TimeSplit{RunQueue: 2 * s}
+	own := state.TimeSplit{CPU: s, RunQueue: 3 * s}
+	others := state.TimeSplit{RunQueue: 2 * s}
 	for _, text := range []string{"analyze", "vacuum analyze t", "optimize table t"} {
 		running := &state.Statements{OldestInFlight: 2 * s, Load: own, Running: []state.RunningStatement{{Text: text}}}
 		ended := &state.Statements{Digests: []state.Digest{{ID: "a", Text: text, Time: own}}}

@@ -54,11 +54,13 @@ func (m *Monitor) trackPods(next *state.Snapshot) {
 	if m.pods == nil {
 		m.pods = map[string]*podMemory{}
 	}
+
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		if !autoscaled(in.Declared) || in.PodUID == "" {
 			continue
 		}
+
 		dir := m.Cgroups.Dir("memory", cmp.Or(in.Cgroup.Paths["memory"], in.Cgroup.Path))
 		p := cmp.Or(m.pods[in.PodUID], &podMemory{dir: cgroup.PodPath(dir)})
 		if m.Cgroups.Version() == 1 && p.cgroupID != in.Cgroup.ID {
@@ -67,8 +69,12 @@ func (m *Monitor) trackPods(next *state.Snapshot) {
 				p.watches = append(p.watches, w)
 			}
 		}
-		m.pods[in.PodUID], p.seen, p.cgroupID = p, next.Time, in.Cgroup.ID
+
+		m.pods[in.PodUID] = p
+		p.seen = next.Time
+		p.cgroupID = in.Cgroup.ID
 	}
+
 	for _, d := range next.Missing {
 		if p := m.pods[d.PodUID]; p != nil {
 			p.seen = next.Time
@@ -111,6 +117,7 @@ func (p *podMemory) read(version int, now time.Time) (err error) {
 		}
 		return readNumber(p.dir+"/memory.max_usage_in_bytes", "", &p.peak)
 	}
+
 	// "oom" counts in the cgroup whose limit was reached, and in its ancestors (mem_cgroup_oom in mm/memcontrol.c).
 	before := p.ooms
 	if err = readNumber(p.dir+"/memory.events", "oom ", &p.ooms); p.ooms > before {

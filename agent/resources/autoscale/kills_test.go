@@ -40,6 +40,7 @@ func TestWatchIgnoresTheLimitOfAllPodsAndTheRemoval(t *testing.T) {
 	for _, at := range []string{root, dir} {
 		require.NoError(t, os.WriteFile(at+"/memory.oom_control", nil, 0o600))
 	}
+
 	w, err := watchOOMs("db", dir)
 	require.NoError(t, err)
 	defer w.close()

@@ -78,6 +78,7 @@ func subscribe(dir string) (int, error) {
 	if err != nil {
 		return -1, err
 	}
+
 	if err := os.WriteFile(dir+"/cgroup.event_control", fmt.Append(nil, fd, control.Fd()), 0o200); err != nil {
 		unix.Close(fd)
 		return -1, err

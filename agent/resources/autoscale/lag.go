@@ -8,7 +8,8 @@ import (
 
 const (
 	// Less lag than this is normal.
-	minLag, minLagBytes = time.Second, 1 << 20
+	minLag      = time.Second
+	minLagBytes = 1 << 20
 	// lagRiseLasts bridges the time between two probes.
 	lagRiseLasts = 30 * time.Second
 )

@@ -53,6 +53,7 @@ func (m *Monitor) Report(next *state.Snapshot) {
 		if !autoscaled(in.Declared) {
 			continue
 		}
+
 		t := known[in.ID]
 		if t == nil || t.last.Cgroup.ID != in.Cgroup.ID {
 			t = &instance{}
@@ -62,7 +63,9 @@ func (m *Monitor) Report(next *state.Snapshot) {
 		if !t.pending.Measured() || t.pending.Length >= minSample {
 			t.update(next, in, m.pods[in.PodUID])
 		}
-		m.instances[in.ID], in.Autoscale = t, new(t.result)
+
+		m.instances[in.ID] = t
+		in.Autoscale = new(t.result)
 	}
 }
 
@@ -75,6 +78,8 @@ func (t *instance) update(next *state.Snapshot, in *state.InstanceStatus, pod *p
 	config := sizing.Config{AutoscalePolicy: in.Declared.Autoscale, Bursty: in.Declared.Bursty, Engine: in.Engine}
 	var d sizing.Decision
 	d, t.history = sizing.Decide(config, t.history, s)
-	t.last, t.pending = *in, state.Interval{}
-	t.result.CPU, t.result.Memory = d.CPU, d.Memory
+	t.last = *in
+	t.pending = state.Interval{}
+	t.result.CPU = d.CPU
+	t.result.Memory = d.Memory
 }

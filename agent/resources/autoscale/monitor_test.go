@@ -15,7 +15,9 @@ func TestMonitor(t *testing.T) {
 	var volumes Volumes
 	var intervals trendbook.Intervals
 	var in state.InstanceStatus
-	in.ID, in.Resources.CPUMillicores, in.Resources.MemoryLimitBytes = "db", 1000, 1<<30
+	in.ID = "db"
+	in.Resources.CPUMillicores = 1000
+	in.Resources.MemoryLimitBytes = 1 << 30
 	now := time.Now()
 	ticks := func(n int, faults ...state.Fault) (last *state.Autoscale) {
 		for range n {

@@ -15,20 +15,28 @@ func sampleOf(v state.Interval, before, in *state.InstanceStatus) sizing.Sample 
 	if !v.Measured() || in.Resources.CPUUsage == 0 { // usage stays 0 without CPU accounting
 		return s
 	}
+
 	r := &in.Resources
-	s.Length, s.Isolation = v.Length, isolationOf(before.Isolation, in.Isolation)
-	s.CPULimit, s.CPUUsed, s.CPUThrottled = r.CPUMillicores, int64(1000*v.Load(v.CPU)), int64(1000*v.Load(v.ThrottledTime))
-	s.MemoryLimit, s.MemoryUsed = r.MemoryLimitBytes, r.MemoryUsageBytes
+	s.Length = v.Length
+	s.Isolation = isolationOf(before.Isolation, in.Isolation)
+	s.CPULimit = r.CPUMillicores
+	s.CPUUsed = int64(1000 * v.Load(v.CPU))
+	s.CPUThrottled = int64(1000 * v.Load(v.ThrottledTime))
+	s.MemoryLimit = r.MemoryLimitBytes
+	s.MemoryUsed = r.MemoryUsageBytes
 	s.Memory = sizing.Memory{Unreclaimable: r.MemoryInUseBytes, WorkingSet: r.MemoryUsageBytes, Cache: sizing.CacheSize(in)}
 	if in.Usage != nil && in.Usage.Group != nil {
 		s.WorkingSet = in.Usage.Group.WorkingSetBytes
 	}
+
 	if in.Active != nil && in.Active.Cache != nil {
 		s.Server = *in.Active.Cache
 	}
+
 	// Distributed engines also work for the statements of other servers.
 	s.StatementsKnown = v.HasStatements && in.Engine != state.OceanBase && in.Engine != state.TiKV
-	s.Statements, s.Finished = v.Calls, v.Finished().Waits()
+	s.Statements = v.Calls
+	s.Finished = v.Finished().Waits()
 	s.Waits = waitsOf(v, before.Statements, in.Statements)
 	blocked := min(s.Waits.Unknown, reportedWaiters(in.Sessions))
 	s.Waits.Asleep += blocked
@@ -63,6 +71,7 @@ func isolationOf(was, is *state.Isolation) sizing.Isolation {
 	if is == nil {
 		return sizing.Isolation{}
 	}
+
 	i := sizing.Isolation{
 		Capped:    is.Capped || was != nil && was.Capped,
 		AtIOLimit: was != nil && timeAtLimits(is) > timeAtLimits(was),

@@ -22,6 +22,7 @@ func (s *scans) subtract(now time.Time, t state.TimeSplit, all *state.Statements
 	if all == nil || t.DiskReadBytes == 0 {
 		return t
 	}
+
 	before := s.digests
 	s.digests = make(map[string]digestReads, len(before))
 	for i := range all.Digests {
@@ -29,6 +30,7 @@ func (s *scans) subtract(now time.Time, t state.TimeSplit, all *state.Statements
 		if d.Time.DiskReadBytes == 0 {
 			continue
 		}
+
 		last := before[d.ID]
 		if added := d.Time.Since(last.total); added.DiskReadBytes > 0 {
 			if now.Sub(last.lastRead) > repeatsWithin {

@@ -132,7 +132,9 @@ func (t *volume) report(a *state.Autoscale, now time.Time) {
 	case t == nil || t.result == nil || now.Sub(t.surveyed) > maxAge:
 		a.Volume = state.Demand{Reason: state.DemandNotMeasured, Evidence: "the agent has no current measurements of the data directory"}
 	default:
-		a.Volume, a.VolumeBytes, a.VolumeFullAt = t.demand, t.result.SizeBytes, t.fullAt
+		a.Volume = t.demand
+		a.VolumeBytes = t.result.SizeBytes
+		a.VolumeFullAt = t.fullAt
 	}
 }
 
@@ -149,7 +151,8 @@ func (t *volume) reportFullAt(in *state.InstanceStatus, directory string) {
 
 func (t *volume) add(at time.Time, d state.Directory) {
 	t.demand, t.fullAt = t.forecast.Add(at, d)
-	t.surveyed, t.result = at, &agentpb.Volume{
+	t.surveyed = at
+	t.result = &agentpb.Volume{
 		Directory: d.Name, SizeBytes: d.SizeBytes, AvailableBytes: d.AvailableBytes,
 		Observed:  durationpb.New(at.Sub(t.forecast.Start())),
 		UsedBytes: d.UsedBytes,

@@ -21,7 +21,10 @@ import (
 	"github.com/mooring-dev/mooring/agent/system/safefile"
 )
 
-const idleInterval, statfsTimeout = 5 * time.Second, 2 * time.Second
+const (
+	idleInterval  = 5 * time.Second
+	statfsTimeout = 2 * time.Second
+)
 
 // podVolume matches where the kubelet mounts a volume: the pod's UID, the plugin and the volume's name.
 var podVolume = regexp.MustCompile(`/pods/([^/]+)/volumes/kubernetes\.io~([^/]+)/([^/]+)(?:/mount)?$`)
@@ -60,18 +63,21 @@ func (v *IdleVolumes) Measure(_ context.Context, snap *state.Snapshot) {
 			}
 		}
 	}
+
 	for _, d := range snap.Missing {
 		v.devices[d.PodUID] = known[d.PodUID]
 	}
 	if snap.Time.Sub(v.measured) < idleInterval {
 		return
 	}
+
 	var all []*agentpb.IdleVolume
 	for _, d := range snap.Missing {
 		if autoscaled(&d) {
 			all = append(all, v.measurePod(d.PodUID)...)
 		}
 	}
+
 	v.measured = snap.Time
 	v.result.Store(&all)
 }

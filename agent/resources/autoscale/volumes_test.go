@@ -13,12 +13,15 @@ func TestVolumesAreForecastWithoutAutoscalingAndIgnoreFaults(t *testing.T) {
 	var v Volumes
 	snap := &state.Snapshot{Time: time.Unix(1e9, 0), Instances: make([]state.InstanceStatus, 1)}
 	in := &snap.Instances[0]
-	in.ID, in.Declared = "db", &state.Declared{}
+	in.ID = "db"
+	in.Declared = &state.Declared{}
 	for minute := range int64(61) {
 		used := minute << 20
-		snap.Time, in.Interval.Disturbance = snap.Time.Add(time.Minute), 0
+		snap.Time = snap.Time.Add(time.Minute)
+		in.Interval.Disturbance = 0
 		if minute == 50 {
-			used, in.Interval.Disturbance = 660<<20, state.DisturbedByFault
+			used = 660 << 20
+			in.Interval.Disturbance = state.DisturbedByFault
 		}
 		in.Usage = &state.Usage{Survey: &state.Survey{Time: snap.Time, Directories: []state.Directory{
 			{Name: "data", SizeBytes: 1 << 30, AvailableBytes: 1 << 30},
@@ -43,7 +46,8 @@ func TestVolumeDemandCountsInodes(t *testing.T) {
 	for _, c := range []struct{ inodes, free, wanted int64 }{{0, 0, 0}, {1000, 500, 0}, {1000, 50, 15 << 30}} {
 		snap := &state.Snapshot{Time: time.Unix(1e9, 0), Instances: make([]state.InstanceStatus, 1)}
 		in := &snap.Instances[0]
-		in.Declared, in.Autoscale = &state.Declared{}, &state.Autoscale{}
+		in.Declared = &state.Declared{}
+		in.Autoscale = &state.Autoscale{}
 		in.Usage = &state.Usage{Survey: &state.Survey{Time: snap.Time, Directories: []state.Directory{
 			{Name: "data", SizeBytes: 10 << 30, AvailableBytes: 6 << 30, Inodes: c.inodes, FreeInodes: c.free},
 		}}}

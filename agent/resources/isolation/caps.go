@@ -48,7 +48,8 @@ func (c *capper) markers() string { return filepath.Join(c.node.host.StateDir(),
 // sync makes want the active caps. It returns those that failed, and the errors of releases, which it will retry.
 func (c *capper) sync(want map[neighbor.Key]neighbor.Cap) (failed []neighbor.Key, err error) {
 	// Finding a target takes a while, and the trials of several neighbors must start together.
-	applied, targets := map[neighbor.Key]bool{}, map[neighbor.Key]chan string{}
+	applied := map[neighbor.Key]bool{}
+	targets := map[neighbor.Key]chan string{}
 	for key, limit := range want {
 		if c.active[key] == nil {
 			found := make(chan string, 1)
@@ -56,6 +57,7 @@ func (c *capper) sync(want map[neighbor.Key]neighbor.Cap) (failed []neighbor.Key
 			go func() { found <- c.target(key, limit.Meter) }()
 		}
 	}
+
 	for key, limit := range want {
 		var err error
 		if target := targets[key]; target != nil {
@@ -70,6 +72,7 @@ func (c *capper) sync(want map[neighbor.Key]neighbor.Cap) (failed []neighbor.Key
 			applied[key] = true
 		}
 	}
+
 	for key := range c.active {
 		if !applied[key] {
 			err = errors.Join(err, c.release(key))
@@ -85,16 +88,21 @@ func (c *capper) target(key neighbor.Key, m neighbor.Meter) string {
 	if c.node.host.Cgroups().Version() == 2 && (key.Resource == state.SharedDisk || c.node.instances[key.Pod] == nil) {
 		return pod
 	}
-	leaves, before := c.node.leaves(pod), map[string]float64{}
+
+	leaves := c.node.leaves(pod)
+	before := map[string]float64{}
 	for _, leaf := range leaves {
 		before[leaf] = c.node.usageOf(key.Resource, leaf)[m]
 	}
-	busiest, highest := "", 0.0
+
+	busiest := ""
+	highest := 0.0
 	for try := 0; busiest == "" && try < 10; try++ { // an overloaded disk can complete nothing for a while
 		time.Sleep(300 * time.Millisecond)
 		for _, leaf := range leaves {
 			if used := c.node.usageOf(key.Resource, leaf)[m] - before[leaf]; used > highest {
-				busiest, highest = leaf, used
+				busiest = leaf
+				highest = used
 			}
 		}
 	}
@@ -116,10 +124,12 @@ func (c *capper) start(key neighbor.Key, dir string, limit neighbor.Cap) error {
 	if dir == "" {
 		return errors.New("none of its containers is busy")
 	}
+
 	f, err := c.plan(dir, limit)
 	if err != nil {
 		return err
 	}
+
 	op := &change.Operation{
 		ID: fmt.Sprint("neighbor-cap-", time.Now().UnixNano()), Kind: "cap", Instance: key.Pod, BootID: h.BootID(),
 		Changes: []change.Change{{Class: change.File, File: &f}}, Deadline: h.Uptime() + capLease,
@@ -129,31 +139,38 @@ func (c *capper) start(key neighbor.Key, dir string, limit neighbor.Cap) error {
 	if err := c.executor.Prepare(op); err != nil {
 		return err
 	}
+
 	f.New = cgroup.Tighten(f)
 	a := &activeCap{op: op, cgroup: dir, duty: keeper.Duty{Changes: op.Changes, Deadline: op.Deadline}}
 	if err := keeper.Arm(c.markers(), h.CgroupRoot(), op.ID, a.duty); err != nil {
 		return err
 	}
+
 	c.active[key] = a
 	if in := c.node.instances[key.Pod]; in != nil {
 		c.instances.Store(key, in.ID)
 	}
+
 	c.log.Info("capping a noisy neighbor", "pod", key.Pod, "change", op.Changes[0].String())
 	return c.executor.Apply(ctx, op, true)
 }
 
 // renew extends the lease and adjusts the value. The watchdog learns a value before the kernel does.
 func (c *capper) renew(key neighbor.Key, limit neighbor.Cap) error {
-	a, now := c.active[key], c.node.host.Uptime()
+	a := c.active[key]
+	now := c.node.host.Uptime()
 	current := a.duty.Changes[len(a.duty.Changes)-1]
 	if a.ending || now >= a.duty.Deadline {
 		return errors.New("its lease has expired")
 	}
+
 	f, err := c.plan(a.cgroup, limit)
 	if err := errors.Join(err, c.files.Verify(current)); err != nil {
 		return err
 	}
-	f.Old, f.CgroupID = current.File.Old, current.File.CgroupID
+
+	f.Old = current.File.Old
+	f.CgroupID = current.File.CgroupID
 	f.New = cgroup.Tighten(f)
 	next := change.Change{Class: change.File, File: &f}
 	a.duty = keeper.Duty{Changes: []change.Change{current, next}, Deadline: now + capLease}
@@ -175,6 +192,7 @@ func (c *capper) release(key neighbor.Key) error {
 	if err := errors.Join(keeper.Disarm(c.markers(), a.op.ID), c.executor.GiveUp(a.op.ID)); err != nil {
 		return fmt.Errorf("release a cap: %w", err)
 	}
+
 	delete(c.active, key)
 	c.instances.Delete(key)
 	c.log.Info("cap released", "pod", key.Pod, "resource", key.Resource)

@@ -13,7 +13,10 @@ import (
 )
 
 // A pod stays a client for clientFor, because it may connect only now and then. Others are checked after strangerFor.
-const clientFor, strangerFor = 10 * time.Minute, 5 * time.Second
+const (
+	clientFor   = 10 * time.Minute
+	strangerFor = 5 * time.Second
+)
 
 type relation struct{ pod, database string }
 
@@ -63,12 +66,14 @@ func (n *node) mayUseRemoteGateway(podUID, databaseUID string) bool {
 	if db == nil || n.instances[podUID] != nil { // a replica connects to such a port too
 		return false
 	}
+
 	ports := append(slices.Clone(db.Ports), db.Engine.Traits().Port)
 	for _, e := range state.Engines() {
 		if e.Engine.Gateway() && e.Wire == db.Engine.Wire() {
 			ports = append(ports, e.Engine.Traits().Port)
 		}
 	}
+
 	return n.hasConnection(n.processes(n.cgroups[podUID]), func(c connection) bool {
 		return slices.Contains(ports, c.remote.Port()) && !c.remote.Addr().IsLoopback() && !n.endsOnNode(c)
 	})
@@ -88,17 +93,24 @@ func (n *node) endsOnNode(c connection) bool {
 
 // connected compares both ends, because a Service rewrites the destination and masquerading rewrites the source.
 func (n *node) connected(podUID string, server *state.Instance) bool {
-	pids, serverPID := n.processes(n.cgroups[podUID]), strconv.Itoa(server.MainPID)
+	pids := n.processes(n.cgroups[podUID])
+	serverPID := strconv.Itoa(server.MainPID)
 	if len(pids) == 0 {
 		return false
 	}
-	together, private := n.netns(pids[0]) == n.netns(serverPID), n.hasOwnNetwork(pids)
-	ends, addresses := map[netip.AddrPort]bool{}, map[netip.Addr]bool{}
+
+	together := n.netns(pids[0]) == n.netns(serverPID)
+	private := n.hasOwnNetwork(pids)
+	ends := map[netip.AddrPort]bool{}
+	addresses := map[netip.Addr]bool{}
 	for _, c := range n.connections(serverPID) {
 		if slices.Contains(server.Ports, c.local.Port()) && (together || !c.remote.Addr().IsLoopback()) {
-			ends[c.local], ends[c.remote], addresses[c.remote.Addr()] = true, true, true
+			ends[c.local] = true
+			ends[c.remote] = true
+			addresses[c.remote.Addr()] = true
 		}
 	}
+
 	return n.hasConnection(pids, func(c connection) bool {
 		return ends[c.local] || ends[c.remote] || private && addresses[c.local.Addr()]
 	})
@@ -145,11 +157,13 @@ func (n *node) connections(pid string) []connection {
 	if read {
 		return all
 	}
+
 	number, _ := strconv.Atoi(pid)
 	sockets, _ := proc.Sockets(n.host.ProcRoot(), number, proc.AnyState&^proc.Listening) // none after its exit
 	for _, s := range sockets {
 		all = append(all, connection{s.Local, s.Remote, strconv.FormatUint(s.Inode, 10)})
 	}
+
 	n.tcp[namespace] = all
 	return all
 }

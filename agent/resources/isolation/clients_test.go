@@ -13,7 +13,8 @@ import (
 )
 
 func TestClientsOfADatabase(t *testing.T) {
-	f, pid := onFakeNode(t, t.TempDir()), 9000
+	f := onFakeNode(t, t.TempDir())
+	pid := 9000
 	link := func(pid int, name, target string) {
 		name = filepath.Join(f.host.ProcRoot(), fmt.Sprint(pid), name)
 		require.NoError(t, os.RemoveAll(name))
@@ -32,9 +33,15 @@ func TestClientsOfADatabase(t *testing.T) {
 		fakenode.Write(t, fmt.Sprint(f.host.ProcRoot(), "/", pid, "/net/tcp"), table)
 		return pid
 	}
-	const db, pooler, service, loopback = "0100000A:1538 ", "0200000A:1920 ", " 0100600A:0050", "0100007F:1538 0100007F:9000"
+	const (
+		db       = "0100000A:1538 "
+		pooler   = "0200000A:1920 "
+		service  = " 0100600A:0050"
+		loopback = "0100007F:1538 0100007F:9000"
+	)
 	link(1, "ns/net", "host")
-	f.db.Engine, f.db.Ports = "postgresql", []uint16{5432}
+	f.db.Engine = "postgresql"
+	f.db.Ports = []uint16{5432}
 	f.db.MainPID = pod("db", "db", db+"0200000A:9000", db+"0000000000000000FFFF00000300000A:9000", db+"0900000A:9000",
 		"0100000A:23E3 0500000A:9000", loopback)
 	gateway := pod("pooler", "pooler", "0200000A:9000"+service, pooler+"0400000A:9000")

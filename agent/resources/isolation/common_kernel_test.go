@@ -28,9 +28,11 @@ import (
 )
 
 const (
-	podsRoot          = "/mooring-test-pods"
-	dbPod, noisyPod   = podsRoot + "/db", podsRoot + "/noisy"
-	generous, briefly = 2 * time.Minute, 50 * time.Millisecond
+	podsRoot = "/mooring-test-pods"
+	dbPod    = podsRoot + "/db"
+	noisyPod = podsRoot + "/noisy"
+	generous = 2 * time.Minute
+	briefly  = 50 * time.Millisecond
 )
 
 func onKernel(t testing.TB) *fixture {
@@ -65,6 +67,7 @@ func (f *fixture) start(pod, script string) (pid int, stop func()) {
 	for _, controller := range []string{"cpu", "cpuacct", "memory", "blkio"} {
 		join += "echo $$ >" + f.host.Cgroups().Dir(controller, pod) + "/main/cgroup.procs; "
 	}
+
 	cmd := exec.Command("/bin/sh", "-c", join+script)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	require.NoError(f.t, cmd.Start())
@@ -92,7 +95,8 @@ func (f *fixture) requireReadRate(limit float64) {
 	}
 	// The kernel first grants the unused budget of the previous limit (tg_update_carryover in block/blk-throttle.c).
 	for range 6 {
-		started, before := time.Now(), count()
+		started := time.Now()
+		before := count()
 		require.Eventually(f.t, func() bool { return count()-before > limit }, generous, briefly)
 		if count()-before <= limit*(time.Since(started).Seconds()+0.4) {
 			return
@@ -127,12 +131,14 @@ func testDiskLimits(t *testing.T, dir, file string) {
 		fault.Changes[0].File.New = cgroup.Tighten(*fault.Changes[0].File)
 		require.NoError(t, f.faults.Apply(t.Context(), fault, true))
 		f.apply() // before the fault is visible
-		f.faulted, f.declared[0].Limits = true, state.IOLimits{}
+		f.faulted = true
+		f.declared[0].Limits = state.IOLimits{}
 		f.apply()
 		f.requireReadRate(float64(min(rate, 40)))
 		require.NoError(t, f.faults.Undo(fault))
 		require.Equal(t, limited, f.read(dir, file))
-		f.faulted, f.declared[0].Limits = false, state.IOLimits{ReadIOPS: 40}
+		f.faulted = false
+		f.declared[0].Limits = state.IOLimits{ReadIOPS: 40}
 	}
 	f.declared = nil
 	f.apply()
@@ -245,10 +251,16 @@ func testLoop(t *testing.T, r state.SharedResource, dir, file string) {
 	f := onKernel(t)
 	f.create(noisyPod, noisyPod+"/idle", noisyPod+"/main")
 	f.addPod("noisy", noisyPod)
-	f.rules.Throttle, f.rules.ThrottleNamespaces, f.snap.Time = true, []string{"noisy"}, time.Now()
-	script, wait, work := "while :; do :; done", state.TimeSplit{RunQueue: time.Second}, 400.0
+	f.rules.Throttle = true
+	f.rules.ThrottleNamespaces = []string{"noisy"}
+	f.snap.Time = time.Now()
+	script := "while :; do :; done"
+	wait := state.TimeSplit{RunQueue: time.Second}
+	work := 400.0
 	if r == state.SharedDisk {
-		script, wait, work = f.onVolume(), state.TimeSplit{Disk: time.Second}, 100*4096
+		script = f.onVolume()
+		wait = state.TimeSplit{Disk: time.Second}
+		work = 100 * 4096
 		// The cap must restore this limit. Without one, Linux 6.1 also counts no requests on cgroup v1.
 		_, limit := cgroup.DiskLimit(f.host.Cgroups().Version(), f.db.DataDevice.String(), "riops", 1000)
 		f.write(dir, file, limit)

@@ -21,6 +21,7 @@ func (e *enforcer) whyNoWeights(t *tenant, users func() map[string][]string) str
 			return "device " + device + " is bio-based, like NVMe multipath, so the kernel applies no weights: use limits"
 		}
 	}
+
 	for _, disk := range t.disks {
 		// A disk stays shared, because jobs come and go.
 		t.sharesDisk = t.sharesDisk || slices.ContainsFunc(users()[disk], func(uid string) bool { return uid != t.uid })
@@ -43,9 +44,11 @@ func (e *enforcer) diskUsers() map[string][]string {
 	for uid, in := range e.node.instances {
 		add(uid, in.DataDevice.String())
 	}
+
 	for device := range e.Volumes.VolumeUsers(&state.Instance{}, state.Device{}) {
 		add("", device.String())
 	}
+
 	usage := e.node.Usage(state.SharedDisk)
 	for _, p := range e.node.pods {
 		for m := range usage[p.UID] {

@@ -93,7 +93,8 @@ func (f *fixture) Set(unit, property string, value uint64) error {
 // apply enforces the settings, and returns what is not enforced.
 func (f *fixture) apply() string {
 	f.t.Helper()
-	f.passes, f.snap.Time = f.passes+1, time.Now()
+	f.passes = f.passes + 1
+	f.snap.Time = time.Now()
 	f.enforce(f.t.Context(), &f.snap)
 	f.Report(&f.snap)
 	require.Empty(f.t, f.snap.Unresolved)

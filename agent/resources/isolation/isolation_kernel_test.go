@@ -22,7 +22,9 @@ func TestCPUCap(t *testing.T)      { testLoop(t, state.SharedCPU, noisyPod, "cpu
 func TestProtection(t *testing.T) {
 	f := onKernel(t)
 	f.onVolume()
-	f.rules.Protect, f.rules.DiskIOPS, f.rules.DiskBandwidth = []string{"CPU", "Memory", "Disk"}, 1000, 1e8
+	f.rules.Protect = []string{"CPU", "Memory", "Disk"}
+	f.rules.DiskIOPS = 1000
+	f.rules.DiskBandwidth = 1e8
 	require.Contains(t, f.apply(), "nothing else on the node uses its disk")
 	f.users[f.db.DataDevice] = "the node's logs"
 	require.Empty(t, f.apply())
@@ -63,12 +65,17 @@ func BenchmarkHundredPods(b *testing.B) {
 		f.start(dir, "exec sleep 600")
 		if i < 50 {
 			in := *f.db
-			in.ID, in.PodUID, in.Cgroup.Path, in.Statements = name, name, dir+"/main", &state.Statements{}
-			f.snap.Instances, f.declared = append(f.snap.Instances, in), append(f.declared, state.Declared{PodUID: name})
+			in.ID = name
+			in.PodUID = name
+			in.Cgroup.Path = dir + "/main"
+			in.Statements = &state.Statements{}
+			f.snap.Instances = append(f.snap.Instances, in)
+			f.declared = append(f.declared, state.Declared{PodUID: name})
 			f.rules.Grades[name] = state.GradeCore
 		}
 	}
-	f.db, f.rules.Protect = &f.snap.Instances[0], []string{"CPU", "Memory"}
+	f.db = &f.snap.Instances[0]
+	f.rules.Protect = []string{"CPU", "Memory"}
 	f.db.PeerTraffic.Peers = []state.Peer{{RoundTripSum: time.Millisecond, Samples: 1}}
 	f.apply()
 	cpu := func() float64 {

@@ -123,20 +123,24 @@ func (l *ledger) enforce(g goal, now time.Time) error {
 		if err != nil {
 			return err
 		}
+
 		e, err := l.decide(g.pod, s, f, now)
 		if err != nil {
 			return err
 		}
 		if e != nil {
 			f.New = e.Value
-			next[s.key()], writes = e, append(writes, f)
+			next[s.key()] = e
+			writes = append(writes, f)
 		}
 	}
+
 	if len(writes) > 0 {
 		if err := l.commit(g.pod, next, writes); err != nil {
 			return err
 		}
 	}
+
 	for _, s := range g.settings {
 		if e := l.Entries[s.key()]; e != nil && !e.recorded {
 			if err := l.record(s, e.Value); err != nil {
@@ -155,6 +159,7 @@ func (l *ledger) commit(pod string, entries map[string]*entry, writes []change.F
 	if f, ok := l.failures[fmt.Sprint(writes)]; ok {
 		return f.err
 	}
+
 	maps.Copy(l.Entries, entries)
 	err := l.save()
 	if err == nil {
@@ -171,12 +176,15 @@ func (l *ledger) decide(pod string, s setting, f change.FileChange, now time.Tim
 	if l.conflicts[s.key()] == nil {
 		l.conflicts[s.key()] = &writer.Conflict{}
 	}
-	conflict, e := l.conflicts[s.key()], l.Entries[s.key()]
+
+	conflict := l.conflicts[s.key()]
+	e := l.Entries[s.key()]
 	next := &entry{setting: s, Pod: pod, CgroupID: f.CgroupID, Original: f.Old, Previous: f.Old}
 	known := e != nil && e.CgroupID == f.CgroupID
 	ours := known && (f.Old == e.Value || !e.recorded && f.Old == e.Previous)
 	if ours {
-		next.Original, next.Millicores = e.Original, e.Millicores
+		next.Original = e.Original
+		next.Millicores = e.Millicores
 		next.shape = e.shape
 	} else {
 		if known {
@@ -185,6 +193,7 @@ func (l *ledger) decide(pod string, s setting, f change.FileChange, now time.Tim
 				return nil, err
 			}
 		}
+
 		delete(l.Entries, s.key())
 		// The kubelet sets a new weight when it resizes a pod. From Kubernetes 1.37, every update of a container also
 		// clears memory.low (generateLinuxContainerResources in pkg/kubelet/kuberuntime). Neither is a conflict.
@@ -194,9 +203,11 @@ func (l *ledger) decide(pod string, s setting, f change.FileChange, now time.Tim
 			conflict.Record(now)
 		}
 	}
+
 	if s.direction != 0 && cmp.Compare(number(next.Original), number(s.Value)) == s.direction {
 		next.Value = next.Original
 	}
+
 	switch {
 	case s.File == "memory.low" && number(readFile(l.host.Cgroups().Dir("memory", s.Cgroup), "memory.min")) > 0:
 		return nil, fmt.Errorf("memory.min is set: %w", errYield) // the kubelet's MemoryQoS
@@ -273,6 +284,7 @@ func (l *ledger) restoreExcept(keep func(*entry) bool) error {
 		}
 		delete(l.Entries, key)
 	}
+
 	if len(l.Entries) < count {
 		errs = append(errs, l.save())
 	}
@@ -285,6 +297,7 @@ func (l *ledger) restore(e *entry) error {
 	if err != nil || f.CgroupID != e.CgroupID {
 		return err
 	}
+
 	f.New = e.Original
 	if e.Millicores > 0 && !l.kubelet.MayReport(kubelet.ContainerWeight) { // a resize would have scaled the weight
 		weight := l.host.Cgroups().ResizedWeight(e.Cgroup, int64(number(e.Original)), e.Millicores, l.millicores(e.setting))
@@ -297,6 +310,7 @@ func (l *ledger) restore(e *entry) error {
 		f.New = f.Old
 		err = l.executor.Prepare(l.operation(e.Pod, f))
 	}
+
 	if err != nil {
 		return err
 	}

@@ -120,6 +120,7 @@ func New(c Config) *Manager {
 		m.tap = recording.NewTap(c.Host.StateDir(), measured)
 		measured = m.tap
 	}
+
 	m.detector = neighbor.NewDetector(measured, l.Baselines)
 	m.settings.Store(&settingsResult{})
 	m.neighbors.Store(&neighborsResult{})
@@ -131,6 +132,7 @@ func (m *Manager) Run(ctx context.Context, watch func(context.Context, func(cont
 	if m.cfg.Pods == nil {
 		return
 	}
+
 	var wg sync.WaitGroup
 	wg.Go(func() { watch(ctx, m.enforce) })
 	watch(ctx, m.step)
@@ -163,6 +165,7 @@ func (m *Manager) step(_ context.Context, snap *state.Snapshot) {
 		}
 		return
 	}
+
 	m.stepped = snap.Time
 	configured, declared := m.cfg.Policy.Isolation()
 	rules := *configured
@@ -172,17 +175,21 @@ func (m *Manager) step(_ context.Context, snap *state.Snapshot) {
 	if recording.Enabled {
 		m.tap.Begin()
 	}
+
 	failed, err := m.capper.sync(m.detector.Step(snap.Time, &rules, observed))
 	if recording.Enabled {
 		m.tap.End(recording.Step{Time: snap.Time, Rules: rules, Pods: observed, Failed: failed})
 	}
+
 	for _, key := range failed {
 		m.detector.Failed(key)
 	}
+
 	result := &neighborsResult{byPod: map[string][]state.NoisyNeighbor{}, causes: map[string][]state.WaitCause{}, err: err}
 	for uid := range m.capper.node.instances {
 		result.byPod[uid], result.causes[uid] = m.detector.Findings(uid)
 	}
+
 	result.baselines = m.detector.Baselines()
 	m.neighbors.Store(result)
 }
@@ -214,15 +221,19 @@ func (m *Manager) hasCap(instance string, r state.SharedResource) bool {
 
 // Report adds the latest results to a snapshot. It does not block.
 func (m *Manager) Report(next *state.Snapshot) {
-	settings, neighbors := m.settings.Load(), m.neighbors.Load()
+	settings := m.settings.Load()
+	neighbors := m.neighbors.Load()
 	next.IsolationPool = settings.pool
 	if err := errors.Join(m.loadErr, settings.err, neighbors.err); err != nil {
 		next.Unresolved = append(next.Unresolved, "isolation: "+units.OneLine(err))
 	}
+
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		s := settings.byPod[in.PodUID]
-		s.Neighbors, s.Causes, s.Capped = neighbors.byPod[in.PodUID], neighbors.causes[in.PodUID], m.capped(in.ID)
+		s.Neighbors = neighbors.byPod[in.PodUID]
+		s.Causes = neighbors.causes[in.PodUID]
+		s.Capped = m.capped(in.ID)
 		if s.Grade != "" || s.Capped || len(s.Limits)+len(s.Neighbors)+len(s.Causes) > 0 {
 			in.Isolation = &s
 		}

@@ -44,13 +44,16 @@ type node struct {
 }
 
 func (n *node) refresh(snap *state.Snapshot) {
-	n.snap, n.pods, n.instances = snap, n.list(), map[string]*state.InstanceStatus{}
+	n.pods = n.list()
+	n.snap = snap
+	n.instances = map[string]*state.InstanceStatus{}
 	for i := range snap.Instances {
 		if in := &snap.Instances[i]; in.PodUID != "" && !in.MonitoredOnly() &&
 			(n.instances[in.PodUID] == nil || in.Declared != nil) {
 			n.instances[in.PodUID] = in
 		}
 	}
+
 	n.tcp = map[string][]connection{}
 	n.linkRate = nil
 	maps.DeleteFunc(n.clients, func(_ relation, v verdict) bool { return snap.Time.After(v.expires) })
@@ -68,8 +71,11 @@ func (n *node) refresh(snap *state.Snapshot) {
 			}
 		}
 	}
+
 	if snap.Time.Sub(n.cached) >= deviceInterval {
-		n.stacks, n.mounted, n.cached = map[string][]string{"": nil}, map[int][]string{}, snap.Time
+		n.stacks = map[string][]string{"": nil}
+		n.mounted = map[int][]string{}
+		n.cached = snap.Time
 	}
 }
 
@@ -104,12 +110,14 @@ func stackAt(link string) []string {
 	if readFile(dir, "partition") != "" {
 		dir = filepath.Dir(dir)
 	}
+
 	stack := []string{strings.TrimSpace(readFile(dir, "dev"))}
 	// dm-multipath queues requests itself. Its paths get copies, which bypass the cgroup controllers
 	// (blk_insert_cloned_request in block/blk-mq.c), so it counts as the physical disk.
 	if _, err := os.Stat(dir + "/mq"); err == nil {
 		return stack
 	}
+
 	lower, _ := os.ReadDir(filepath.Join(dir, "slaves")) // none below a physical disk
 	for _, e := range lower {
 		for _, device := range stackAt(filepath.Join(dir, "slaves", e.Name())) {
@@ -128,6 +136,7 @@ func (n *node) SharesFileSystem(podUID, device string) bool {
 		if in.PodUID == podUID || in.MonitoredOnly() {
 			continue
 		}
+
 		devices, ok := n.mounted[in.MainPID]
 		if !ok {
 			add := func(mounted, _, _ string) { devices = append(devices, n.Stack(mounted)...) }

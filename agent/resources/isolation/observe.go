@@ -24,15 +24,20 @@ func (m *Manager) observe(
 			Workload: p.Controller,
 		}
 	}
+
 	for i := range declared {
 		if d, p := &declared[i], all[declared[i].PodUID]; p != nil {
-			p.Database, p.Declared, p.Cluster, p.Limits = true, true, d.Cluster, d.Limits
+			p.Database = true
+			p.Declared = true
+			p.Cluster = d.Cluster
+			p.Limits = d.Limits
 			// Without a cluster label, the cluster is named after the policy, and another policy can select members.
 			if d.Policy == d.Namespace+"/"+d.Cluster {
 				p.Cluster = ""
 			}
 		}
 	}
+
 	for uid, in := range node.instances {
 		if p := all[uid]; p != nil {
 			p.Observe(in, snap.Time)

@@ -78,7 +78,8 @@ type planner struct {
 }
 
 func (p planner) plan(all []database) (goals []goal) {
-	protected, weighted := map[string]int64{}, map[string]bool{}
+	protected := map[string]int64{}
+	weighted := map[string]bool{}
 	for _, db := range all {
 		// iocost costs a disk throughput, so only a grade that needs the pool's permission enables it.
 		for _, disk := range db.disks {
@@ -90,9 +91,11 @@ func (p planner) plan(all []database) (goals []goal) {
 	}
 	for _, db := range all {
 		add := func(name string, g goal) {
-			g.pod, g.name = db.uid, name
+			g.pod = db.uid
+			g.name = name
 			if db.noCgroup != "" {
-				g.settings, g.problem = nil, db.noCgroup
+				g.settings = nil
+				g.problem = db.noCgroup
 			}
 
 			goals = append(goals, g)
@@ -136,6 +139,7 @@ func (p planner) diskLimit(db database, l state.LimitStatus) (g goal) {
 	if db.noVolume != "" {
 		return goal{problem: db.noVolume}
 	}
+
 	s := setting{Cgroup: cgroup.PodPath(db.container)}
 	s.File, s.Value = cgroup.DiskLimit(p.version, db.volume, ioMaxKeys[l.Name], l.PerSecond)
 	_, s.Unset = cgroup.DiskLimit(p.version, db.volume, ioMaxKeys[l.Name], 0)
@@ -145,6 +149,7 @@ func (p planner) diskLimit(db database, l state.LimitStatus) (g goal) {
 			g.problem = "buffered writes bypass the limit on cgroup v1: use direct I/O, or cgroup v2"
 		}
 	}
+
 	g.settings = []setting{s}
 	return g
 }
@@ -153,10 +158,15 @@ func (p planner) diskLimit(db database, l state.LimitStatus) (g goal) {
 func (p planner) cpuWeight(db database, t treatment) (g goal) {
 	s := setting{Cgroup: cgroup.PodPath(db.container), File: "cpu.weight", Value: fmt.Sprint(t.cpuWeight), direction: 1}
 	if p.version == 1 {
-		s.File, s.Value = "cpu.shares", fmt.Sprint(t.cpuShares)
+		s.File = "cpu.shares"
+		s.Value = fmt.Sprint(t.cpuShares)
 	}
 	if p.weightReported && p.kubeletUnknown {
-		return goal{settings: []setting{s}, undecided: true, problem: "the weight is not changed until the agent knows the kubelet's version"}
+		return goal{
+			settings:  []setting{s},
+			undecided: true,
+			problem:   "the weight is not changed until the agent knows the kubelet's version",
+		}
 	}
 	if p.weightReported {
 		return goal{problem: "from Kubernetes 1.36, the kubelet would report the weight as the pod's CPU request: " +
@@ -199,6 +209,7 @@ func (p planner) diskWeight(db database, t treatment) (g goal) {
 	case db.grade != state.GradeLongTail && !cgroup.Guaranteed(db.container):
 		g.problem = "the weight counts only within the pod's QoS class: set the pod's requests to its limits"
 	}
+
 	// The kernel plans in periods of twice the latency. With shorter ones, large writes exceed the 75% and form a queue.
 	const qos = " enable=1 ctrl=user rpct=95.00 rlat=25000 wpct=95.00 wlat=25000 min=75.00 max=75.00"
 	model := fmt.Sprintf(" ctrl=user model=linear rbps=%[1]d rseqiops=%[2]d rrandiops=%[2]d"+

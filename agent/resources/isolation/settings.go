@@ -61,11 +61,14 @@ type settingsResult struct {
 
 // enforce makes one pass if it is due. Without a policy, as after the loss of its file, it changes nothing.
 func (e *enforcer) enforce(snap *state.Snapshot) *settingsResult {
-	digest, elapsed := e.Policy.Digest(), snap.Time.Sub(e.enforced)
+	digest := e.Policy.Digest()
+	elapsed := snap.Time.Sub(e.enforced)
 	if digest == "" || digest == e.digest && elapsed < enforceInterval {
 		return nil
 	}
-	e.enforced, e.digest = snap.Time, digest
+
+	e.enforced = snap.Time
+	e.digest = digest
 	rules, declared := e.Policy.Isolation()
 	e.node.refresh(snap)
 	all, paused := e.inspect(snap, rules, declared)
@@ -88,14 +91,17 @@ func (e *enforcer) enforce(snap *state.Snapshot) *settingsResult {
 func (e *enforcer) inspect(
 	snap *state.Snapshot, rules *state.IsolationRules, declared []state.Declared,
 ) (all []database, paused map[string]bool) {
-	paused, known, users := map[string]bool{}, e.tenants, sync.OnceValue(e.diskUsers)
+	paused = map[string]bool{}
+	known := e.tenants
+	users := sync.OnceValue(e.diskUsers)
 	for uid, in := range e.node.instances {
 		_, faulted := e.Faults.ActiveOn(in.ID)
 		paused[uid] = in.Err != "" || faulted || e.Resizing(in.ID) || e.StaleUnit(in.ID) || e.capped(in.ID)
 	}
 	e.tenants = make(map[string]*tenant, len(declared))
 	for _, d := range declared {
-		t, configured := known[d.PodUID], fmt.Sprint(d.Limits, gradeOf(rules, d.PodUID), rules.Protect)
+		t := known[d.PodUID]
+		configured := fmt.Sprint(d.Limits, gradeOf(rules, d.PodUID), rules.Protect)
 		if t == nil {
 			t = &tenant{configured: configured, atLimit: map[state.Limit]time.Duration{}}
 		}
@@ -106,10 +112,14 @@ func (e *enforcer) inspect(
 			// An outdated limit may be what keeps the server from starting.
 			paused[d.PodUID] = configured == t.configured
 			if !paused[d.PodUID] {
-				t.database, t.volumeChecked = database{}, time.Time{}
+				t.database = database{}
+				t.volumeChecked = time.Time{}
 			}
 		} else if !paused[d.PodUID] {
-			t.uid, t.grade, t.limits, t.configured = d.PodUID, gradeOf(rules, d.PodUID), d.Limits, configured
+			t.uid = d.PodUID
+			t.grade = gradeOf(rules, d.PodUID)
+			t.limits = d.Limits
+			t.configured = configured
 
 			t.status = (state.Isolation{Limits: d.Limits.List()})
 			if rules.NodePool != "" {
@@ -151,20 +161,25 @@ func (e *enforcer) blindSpot(t *tenant) string {
 // locate finds the cgroup and the devices of a tenant.
 func (e *enforcer) locate(t *tenant, snap *state.Snapshot) {
 	in := &t.in.Instance
-	t.container, t.noCgroup, t.memoryBytes = in.Cgroup.Path, in.Cgroup.Shared, t.in.Resources.MemoryLimitBytes
+	t.container = in.Cgroup.Path
+	t.noCgroup = in.Cgroup.Shared
+	t.memoryBytes = t.in.Resources.MemoryLimitBytes
 	t.peakBytes = max(t.peakBytes, t.in.Resources.MemoryUsageBytes)
 	if host.OutsidePodCgroup(in) {
 		t.noCgroup = "the container is outside its pod's cgroup: give the kubelet and the runtime the same cgroup driver"
 	}
+
 	stack := e.node.Stack(in.DataDevice.String())
 	t.disks = slices.DeleteFunc(slices.Clone(stack), func(device string) bool { return len(e.node.Stack(device)) > 1 })
 	if len(stack) == 0 {
-		t.noVolume, t.volumeChecked = notOnDisk, time.Time{}
+		t.noVolume = notOnDisk
+		t.volumeChecked = time.Time{}
 		return
 	}
 	if t.limits == (state.IOLimits{Egress: t.limits.Egress}) || snap.Time.Sub(t.volumeChecked) < volumeInterval {
 		return
 	}
+
 	users := e.Volumes.VolumeUsers(in, in.DataDevice)
 	if users == nil {
 		if t.volumeChecked.IsZero() { // otherwise the server has probably just exited
@@ -172,11 +187,15 @@ func (e *enforcer) locate(t *tenant, snap *state.Snapshot) {
 		}
 		return
 	}
-	t.volume, t.noVolume, t.volumeChecked = stack[0], "", snap.Time
+
+	t.volume = stack[0]
+	t.noVolume = ""
+	t.volumeChecked = snap.Time
 	shares := func(o state.InstanceStatus) bool { return o.PodUID != in.PodUID && o.DataDevice == in.DataDevice }
 	if users[in.DataDevice] != "" || slices.ContainsFunc(snap.Instances, shares) {
 		t.noVolume = "a limit on a shared file system can stall its other users: give the database its own volume"
 	}
+
 	for device := range users {
 		if t.noVolume == "" && slices.Index(e.node.Stack(device.String()), t.volume) == 0 {
 			t.noVolume = "a limit would also cover the node's partitions on the same disk: use a logical volume"
@@ -197,10 +216,12 @@ func (e *enforcer) applyGoals(goals []goal, paused map[string]bool) error {
 			err = e.ledger.enforce(g, e.enforced)
 			e.tenants[g.pod].report(g.name, err == nil && len(g.settings) > 0, g.problem, units.OneLine(err))
 		}
+
 		for _, s := range g.settings {
 			keep[s.key()] = keep[s.key()] || !errors.Is(err, errYield)
 		}
 	}
+
 	maps.DeleteFunc(e.ledger.conflicts, func(key string, _ *writer.Conflict) bool {
 		_, planned := keep[key]
 		return !planned
@@ -246,6 +267,7 @@ func (e *enforcer) limitEgress(in *state.Instance, rate int64) error {
 	if in.HostNetwork {
 		return errors.New("the pod uses hostNetwork, where a limit would apply to the whole node")
 	}
+
 	id := netnsOf(in)
 	if e.ledger.Egress[in.PodUID].Inode != id.Inode {
 		e.ledger.Egress[in.PodUID] = id
@@ -276,10 +298,12 @@ func (e *enforcer) unlimitEgressExcept(keep func(uid string) bool) error {
 // measure adds up the time at each limit. The kernel has no such counter, so it compares average rates.
 func (e *enforcer) measure(t *tenant, elapsed time.Duration) {
 	before := t.counters
-	t.counters, t.status.Limits = map[state.Limit]float64{}, slices.Clone(t.status.Limits)
+	t.counters = map[state.Limit]float64{}
+	t.status.Limits = slices.Clone(t.status.Limits)
 	if len(t.status.Limits) == 0 {
 		return
 	}
+
 	disk := e.node.disk(cgroup.PodPath(t.container))
 	for i := range t.status.Limits {
 		l := &t.status.Limits[i]
@@ -290,6 +314,7 @@ func (e *enforcer) measure(t *tenant, elapsed time.Duration) {
 		if was, ok := before[l.Name]; ok && l.Applied && count-was >= 0.9*float64(l.PerSecond)*elapsed.Seconds() {
 			t.atLimit[l.Name] += elapsed
 		}
-		t.counters[l.Name], l.AtLimit = count, t.atLimit[l.Name]
+		t.counters[l.Name] = count
+		l.AtLimit = t.atLimit[l.Name]
 	}
 }

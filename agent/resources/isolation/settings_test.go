@@ -31,7 +31,9 @@ func onFakeNode(t *testing.T, stateDir string, protect ...string) *fixture {
 			f.write(dir, file, value)
 		}
 	}
-	f.rules.Protect, f.db.DataDevice = protect, state.Device{Major: 8}
+
+	f.rules.Protect = protect
+	f.db.DataDevice = state.Device{Major: 8}
 	return f
 }
 
@@ -48,7 +50,8 @@ func TestSettingsOutlastTheAgentAndAreRestored(t *testing.T) {
 	f.apply()
 	require.Equal(t, "10000", f.read(fakePod, "cpu.weight"), "while the server restarts")
 
-	f.snap.Instances, f.rules.Grades["db"] = instances, state.GradeImportant
+	f.snap.Instances = instances
+	f.rules.Grades["db"] = state.GradeImportant
 	require.Empty(t, f.apply())
 	require.Equal(t, "33554432", f.read("/kubepods", "memory.low"))
 
@@ -126,11 +129,13 @@ func TestSettingsYieldToOtherPrograms(t *testing.T) {
 		require.Contains(t, f.apply(), "another program")
 		require.Equal(t, []string{"4096", "0"}, []string{f.read(fakePod, file), f.read(fakePod+"/main", "memory.low")})
 	}
+
 	f := onFakeNode(t, t.TempDir(), "CPU")
 	for range 4 {
 		require.Empty(t, f.apply())
 		f.write(fakePod, "cpu.weight", "50")
 	}
+
 	for range 2 {
 		require.Contains(t, f.apply(), "left alone until")
 		require.Equal(t, "50", f.read(fakePod, "cpu.weight"))
@@ -175,7 +180,10 @@ func TestUnsafeLimitsAreReported(t *testing.T) {
 		"cannot verify":         func(f *fixture) { f.users = nil },
 		"not on a block device": func(f *fixture) { f.db.DataDevice = state.Device{Minor: 40} },
 		"other processes":       func(f *fixture) { f.db.Cgroup.Shared = "other processes" },
-		"hostNetwork":           func(f *fixture) { f.db.HostNetwork, f.declared[0].Limits = true, state.IOLimits{Egress: 1e6} },
+		"hostNetwork": func(f *fixture) {
+			f.db.HostNetwork = true
+			f.declared[0].Limits = state.IOLimits{Egress: 1e6}
+		},
 	} {
 		f := onFakeNode(t, t.TempDir())
 		f.declared[0].Limits.ReadIOPS = 100
@@ -190,7 +198,8 @@ func TestALimitIsRemovedWhileItsServerIsDown(t *testing.T) {
 	f := onFakeNode(t, t.TempDir())
 	f.declared[0].Limits.ReadIOPS = 10
 	require.Empty(t, f.apply())
-	f.snap.Instances, f.declared[0].Limits.ReadIOPS = nil, 0
+	f.snap.Instances = nil
+	f.declared[0].Limits.ReadIOPS = 0
 	f.apply()
 	require.NotContains(t, f.read(fakePod, "io.max"), "riops=10")
 }
@@ -212,7 +221,8 @@ func TestTheLowestGradeAloneDoesNotEnableIOCost(t *testing.T) {
 
 func TestAPolicysNameDoesNotIdentifyACluster(t *testing.T) {
 	f := onFakeNode(t, t.TempDir())
-	f.declared[0].Namespace, f.declared[0].Policy = "bank", "bank/db"
+	f.declared[0].Namespace = "bank"
+	f.declared[0].Policy = "bank/db"
 	require.Empty(t, f.observe(&f.snap, &f.rules, f.declared)["db"].Cluster)
 }
 

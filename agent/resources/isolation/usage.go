@@ -18,7 +18,8 @@ func (n *node) Usage(r state.SharedResource) map[string]neighbor.Usage {
 	all := make(map[string]neighbor.Usage, len(n.pods))
 	for _, p := range n.pods {
 		var usage neighbor.Usage
-		dir, in := n.cgroups[p.UID], n.instances[p.UID]
+		dir := n.cgroups[p.UID]
+		in := n.instances[p.UID]
 		switch {
 		case dir == "":
 		case r != state.SharedNetwork || !p.HostNetwork:
@@ -27,6 +28,7 @@ func (n *node) Usage(r state.SharedResource) map[string]neighbor.Usage {
 			// The host's interfaces count all pods together, but the statement probe knows a database's share.
 			usage = neighbor.Usage{{}: float64(in.Statements.Traffic.ResponseBytes + in.Statements.Traffic.StreamOutBytes)}
 		}
+
 		if usage != nil {
 			all[p.UID] = usage
 		}
@@ -36,18 +38,27 @@ func (n *node) Usage(r state.SharedResource) map[string]neighbor.Usage {
 
 // Memory implements neighbor.Node.
 func (n *node) Memory() neighbor.Memory {
-	vmstat, page := readFile(n.host.ProcRoot(), "vmstat"), float64(syscall.Getpagesize())
+	vmstat := readFile(n.host.ProcRoot(), "vmstat")
+	page := float64(syscall.Getpagesize())
 	m := neighbor.Memory{
 		Used: map[string]float64{}, Cached: map[string]float64{}, HasReclaimed: strings.Contains(vmstat, "pgsteal_file "),
 		Refaulted: map[string]float64{}, Reclaimed: evictedPages(vmstat) * page,
 	}
-	heap, files, shared, refaults := "anon", "file", "shmem", "workingset_refault_file"
+	heap := "anon"
+	files := "file"
+	shared := "shmem"
+	refaults := "workingset_refault_file"
 	if n.host.Cgroups().Version() == 1 {
-		heap, files, shared, refaults = "total_rss", "total_cache", "total_shmem", "total_"+refaults
+		heap = "total_rss"
+		files = "total_cache"
+		shared = "total_shmem"
+		refaults = "total_" + refaults
 	}
+
 	for uid, dir := range n.cgroups {
 		if text := readFile(n.host.Cgroups().Dir("memory", dir), "memory.stat"); text != "" {
-			m.Used[uid], m.Cached[uid] = keyed(text, heap)+keyed(text, files), keyed(text, files)-keyed(text, shared)
+			m.Used[uid] = keyed(text, heap) + keyed(text, files)
+			m.Cached[uid] = keyed(text, files) - keyed(text, shared)
 			if strings.Contains(text, refaults) {
 				m.Refaulted[uid] = keyed(text, refaults) * page
 			}
@@ -101,6 +112,7 @@ func (n *node) usageOf(r state.SharedResource, dir string) neighbor.Usage {
 		text = readFile(tree.Dir("cpu", dir), "cpu.stat")
 		value = keyed(text, "usage_usec") / 1e3
 	}
+
 	if text == "" {
 		return nil
 	}
@@ -121,7 +133,8 @@ var diskCounters = map[int]map[string]map[string]state.Limit{
 // disk parses lines such as "8:0 rbytes=1 wbytes=2" and "8:0 Read 1". Some kernels omit the line break after a device
 // without counters.
 func (n *node) disk(dir string) neighbor.Usage {
-	usage, tree := neighbor.Usage{}, n.host.Cgroups()
+	usage := neighbor.Usage{}
+	tree := n.host.Cgroups()
 	for file, meters := range diskCounters[tree.Version()] {
 		var device, key string
 		for word := range strings.FieldsSeq(strings.ReplaceAll(readFile(tree.Dir("blkio", dir), file), "=", " ")) {

@@ -32,7 +32,8 @@ func (d *Detector) Baselines() Baselines {
 func (d *Detector) baselineOf(v *victim) Baseline {
 	b := Baseline{Latency: v.latency.value, CallRate: v.callRate, Device: v.device, Memory: v.peak}
 	if k := d.disks[v.device]; k != nil {
-		b.DiskRead, b.DiskWrite = k.usualRead.value, k.usualWrite.value
+		b.DiskRead = k.usualRead.value
+		b.DiskWrite = k.usualWrite.value
 	}
 	return b
 }
@@ -43,10 +44,15 @@ func (d *Detector) inherit(v *victim) {
 	if !ok {
 		return
 	}
+
 	delete(d.inherited, v.String())
-	v.latency, v.callRate, v.peak, v.peaked = learned(b.Latency), b.CallRate, b.Memory, d.now
+	v.latency = learned(b.Latency)
+	v.callRate = b.CallRate
+	v.peak = b.Memory
+	v.peaked = d.now
 	if k := d.disks[b.Device]; k != nil {
-		k.usualRead, k.usualWrite = learned(b.DiskRead), learned(b.DiskWrite)
+		k.usualRead = learned(b.DiskRead)
+		k.usualWrite = learned(b.DiskWrite)
 	}
 }
 

@@ -7,9 +7,11 @@ import (
 
 const (
 	// memoryInterval is how often the memory of all pods is read, and peakFor how long a larger cache is remembered.
-	memoryInterval, peakFor = 10 * time.Second, 10 * time.Minute
+	memoryInterval = 10 * time.Second
+	peakFor        = 10 * time.Minute
 	// A loss of page cache counts from minLostBytes and minLostShare.
-	minLostBytes, minLostShare = 16 << 20, 0.2
+	minLostBytes = 16 << 20
+	minLostShare = 0.2
 	// minRefaultedShare of the loss must have been read again.
 	minRefaultedShare = 0.01
 )
@@ -17,29 +19,38 @@ const (
 // judgeCache suspects the pods whose memory of any kind has grown since the victim's page cache was largest.
 func (d *Detector) judgeCache(v *victim) {
 	if d.now.Sub(d.memoryRead) >= memoryInterval {
-		d.memory, d.memoryRead = d.node.Memory(), d.now
+		d.memory = d.node.Memory()
+		d.memoryRead = d.now
 	}
+
 	p := d.pods[v.Pod]
 	now, known := d.memory.Cached[v.Pod]
 	before := v.peak.Cached[v.Pod]
 	if !known || now >= before || p.AtMemoryLimit || len(v.active) == 0 && d.now.Sub(v.peaked) > peakFor {
-		v.peak, v.peaked = d.memory, d.now
+		v.peak = d.memory
+		v.peaked = d.now
 		return
 	}
-	lost, s := before-now, diskSample(p.Interval)
+
+	lost := before - now
+	s := diskSample(p.Interval)
 	waits := s.material(s.wait) && (s.readBytes > 0 || p.Interval.Estimated())
 	if lost < max(minLostBytes, minLostShare*before) || !waits || !d.missesPages(v, lost) {
 		return
 	}
+
 	// The growth must explain what all pods have lost. Otherwise, the memory went to the host or is free.
-	grown, freed := shares{}, lost
+	grown := shares{}
+	freed := lost
 	for uid, used := range d.memory.Used {
 		change := used - v.peak.Used[uid]
 		if uid == v.Pod {
 			change += lost // its own heap
 		}
-		grown[uid], freed = max(0, change), freed+max(0, -change)
+		grown[uid] = max(0, change)
+		freed = freed + max(0, -change)
 	}
+
 	grown[Host] = max(0, freed-grown.total())
 	uids, _ := d.major(v, grown)
 	for _, uid := range uids {

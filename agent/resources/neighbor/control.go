@@ -7,16 +7,23 @@ import (
 
 const (
 	// These are fractions of the neighbor's rate before the cap.
-	firstCap, trialCut, lowestCap, highestCap = 0.75, 0.25, 0.25, 1.25
-	fastRaise, slowRaise                      = 0.03, 0.004
+	firstCap   = 0.75
+	trialCut   = 0.25
+	lowestCap  = 0.25
+	highestCap = 1.25
+	fastRaise  = 0.03
+	slowRaise  = 0.004
 	// A trial is judged after trialFor by its last verdictSamples. Latency must have fallen to improvedTo.
-	trialFor, verdictSamples, improvedTo = 8 * time.Second, 4, 0.85
+	trialFor       = 8 * time.Second
+	verdictSamples = 4
+	improvedTo     = 0.85
 	// The wait for the resource must have fallen to relievedTo, because latency also changes for other reasons.
 	relievedTo = 0.75
 	// A trial that lowers the wait only to easedTo is repeated once, because the neighbor may have grown during it.
 	easedTo = 0.9
 	// The request rate must stay at keptRate, within chanceDeviations standard deviations.
-	keptRate, chanceDeviations = 0.9, 2.5
+	keptRate         = 0.9
+	chanceDeviations = 2.5
 	// settleSamples is how many samples a queue gets to drain after a cut.
 	settleSamples = 2
 	// floorSamples is how long a cap stays at its lowest without a recovery. It then needs a new trial.
@@ -24,7 +31,8 @@ const (
 	// unusedFor releases a cap that the neighbor does not reach.
 	unusedFor = 6 * time.Second
 	// clearedFor is how long a pod is left alone after a failed trial. It doubles with each further one.
-	clearedFor, maxDoublings = 10 * time.Minute, 7
+	clearedFor   = 10 * time.Minute
+	maxDoublings = 7
 	// retryAfter follows a cap that could not be applied.
 	retryAfter = time.Minute
 )
@@ -68,16 +76,21 @@ func (c *control) active() bool { return c != nil && c.limit > 0 }
 
 func (c *control) release(now time.Time, block time.Duration, why string) {
 	c.victim.window = nil // the next trial must not be compared with this cap
-	c.loop, c.blockedUntil, c.blocked = loop{}, now.Add(block), why
+	c.loop = loop{}
+	c.blockedUntil = now.Add(block)
+	c.blocked = why
 }
 
 // advance takes the neighbor's rate, the victim's latest sample, and whether any victim still suffers.
 func (c *control) advance(now time.Time, rate float64, s sample, suffers bool) {
-	s.bad, s.behind = suffers, nil
-	c.capped, c.samples = append(c.capped.last(2*verdictSamples-1), s), c.samples+1
+	s.bad = suffers
+	s.behind = nil
+	c.capped = append(c.capped.last(2*verdictSamples-1), s)
+	c.samples = c.samples + 1
 	if rate >= c.limit/2 {
 		c.used = now
 	}
+
 	switch {
 	case now.Sub(c.used) >= unusedFor || c.limit > highestCap*c.before:
 		c.release(now, 0, notNeeded)
@@ -96,7 +109,9 @@ func (c *control) try(now time.Time) {
 			c.cut(c.limit - trialCut*c.before)
 		}
 	case c.faster(after) && c.keepsThroughput(after):
-		c.confirmed, c.failedTrials, c.victim.window = true, 0, nil
+		c.confirmed = true
+		c.failedTrials = 0
+		c.victim.window = nil
 		c.repeated = false
 	case !c.repeated && c.eased(after) && c.keepsThroughput(after):
 		c.release(now, unusedFor, repeating)
@@ -130,7 +145,9 @@ func (c *control) keepsThroughput(s sample) bool {
 
 func (c *control) cut(limit float64) {
 	if floor := lowestCap * c.before; c.limit > floor {
-		c.harmful, c.limit, c.samples = c.limit, max(floor, limit), 0
+		c.harmful = c.limit
+		c.limit = max(floor, limit)
+		c.samples = 0
 	}
 }
 

@@ -37,7 +37,10 @@ func TestRandomArrivalsAreNotALossOfThroughput(t *testing.T) {
 func TestCoincidenceDoesNotConfirmACap(t *testing.T) {
 	for name, change := range map[string]func(*simulation){
 		"a lock wait ends": func(s *simulation) { s.extra.Asleep = 0 },
-		"the wait varies":  func(s *simulation) { s.extra.Asleep, s.service = 80*time.Millisecond, 160*time.Millisecond },
+		"the wait varies": func(s *simulation) {
+			s.extra.Asleep = 80 * time.Millisecond
+			s.service = 160 * time.Millisecond
+		},
 	} {
 		for _, r := range cappable {
 			s := simulate(r, 1)
@@ -45,7 +48,8 @@ func TestCoincidenceDoesNotConfirmACap(t *testing.T) {
 			for s.demand["a"] = 900; len(s.active) == 0; {
 				s.run(1)
 			}
-			s.service, s.overload = s.overload, 0 // the cap has no effect
+			s.service = s.overload
+			s.overload = 0 // the cap has no effect
 			change(s)
 			s.run(10)
 			require.Empty(t, s.active, name)

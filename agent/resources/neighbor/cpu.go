@@ -14,15 +14,19 @@ const (
 	// sampleFor keeps the sampler running between the bursts of a neighbor.
 	sampleFor = 10 * time.Second
 	// Queued time counts whole kernel ticks, so statements miss about maxWakeUp. Clients notice it from minWakeUp.
-	minWakeUp, maxWakeUp = 100 * time.Microsecond, 4 * time.Millisecond
+	minWakeUp = 100 * time.Microsecond
+	maxWakeUp = 4 * time.Millisecond
 	// A named workload dominates the wait or uses at least minMillicores. If none dominates, the named ones and the
 	// victim use groupMillicores and have groupShare of the wait.
-	minMillicores, groupMillicores, groupShare = 80, 750, 2.0 / 3
+	minMillicores   = 80
+	groupMillicores = 750
+	groupShare      = 2.0 / 3
 )
 
 // cpuSample has the most time that the database can have lost to busy CPUs. delay is the wait of all its threads.
 func cpuSample(v state.Interval, delay float64) sample {
-	s, t := sampleOf(v), v.Waits()
+	s := sampleOf(v)
+	t := v.Waits()
 	s.base = (t.Total() - t.Client).Seconds()
 	switch {
 	case v.Throttled(), v.Saturated():
@@ -32,13 +36,15 @@ func cpuSample(v state.Interval, delay float64) sample {
 		wakeUps := min(max(0, delay-s.wait), s.calls*maxWakeUp.Seconds())
 		s.spent += wakeUps
 		whole := s
-		whole.wait, whole.base = s.wait+wakeUps, max(s.base+wakeUps, delay+v.CPU.Seconds())
+		whole.wait = s.wait + wakeUps
+		whole.base = max(s.base+wakeUps, delay+v.CPU.Seconds())
 		// Its base includes background work, which must not hide a wait that the statements show.
 		if wakeUps > 0 && wakeUps >= s.calls*minWakeUp.Seconds() && (whole.material(whole.wait) || !s.material(s.wait)) {
 			return whole
 		}
 	default:
-		s.wait, s.base = v.RunDelay.Seconds(), (v.RunDelay + v.CPU).Seconds()
+		s.wait = v.RunDelay.Seconds()
+		s.base = (v.RunDelay + v.CPU).Seconds()
 	}
 	return s
 }
@@ -54,12 +60,15 @@ func (d *Detector) judgeCPU(victims []*victim, elapsed time.Duration) {
 			waiting = append(waiting, v.Pod)
 		}
 	}
+
 	waits, err := d.node.CPUWaits(waiting)
 	for _, v := range victims {
-		interval, sampled := d.pods[v.Pod].Interval, shares(waits[v.Pod])
+		interval := d.pods[v.Pod].Interval
+		sampled := shares(waits[v.Pod])
 		if err != nil && interval.WaitsForCPU() {
 			v.explain(d.now, state.CauseUnknown, err.Error())
 		}
+
 		// The sampler also sees background threads, and requests also queue for other reasons.
 		delay := sampled.total() * interval.Length.Seconds() / elapsed.Seconds()
 		s := cpuSample(interval, delay)
@@ -89,9 +98,11 @@ func (d *Detector) withoutLight(v *victim, uids []string, dominates func(uid str
 // busyTogether reports whether the pods and the victim keep a CPU busy, and explain the wait.
 func (d *Detector) busyTogether(v *victim, uids []string, behind shares) bool {
 	rates := d.ratesOf(state.SharedCPU)
-	millicores, wait := rates[v.Pod][Meter{}], behind[v.Pod]
+	millicores := rates[v.Pod][Meter{}]
+	wait := behind[v.Pod]
 	for _, uid := range uids {
-		millicores, wait = millicores+rates[uid][Meter{}], wait+behind[uid]
+		millicores = millicores + rates[uid][Meter{}]
+		wait = wait + behind[uid]
 	}
 
 	return millicores >= groupMillicores && wait >= groupShare*behind.total()

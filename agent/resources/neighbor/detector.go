@@ -43,8 +43,11 @@ func NewDetector(node Node, inherited Baselines) *Detector {
 
 // Step takes the pods by UID, about once a second, and returns the caps that should be active.
 func (d *Detector) Step(now time.Time, rules *state.IsolationRules, pods map[string]*Pod) map[Key]Cap {
-	elapsed, uids := now.Sub(d.now), slices.Sorted(maps.Keys(pods))
-	d.now, d.pods, d.named = now, pods, map[Key][]*finding{}
+	elapsed := now.Sub(d.now)
+	uids := slices.Sorted(maps.Keys(pods))
+	d.now = now
+	d.pods = pods
+	d.named = map[Key][]*finding{}
 	maps.DeleteFunc(d.victims, func(k Key, _ *victim) bool { return pods[k.Pod] == nil || !pods[k.Pod].Database })
 	maps.DeleteFunc(d.caps, func(k Key, _ *control) bool { return pods[k.Pod] == nil })
 	d.readDisks(elapsed)
@@ -53,6 +56,7 @@ func (d *Detector) Step(now time.Time, rules *state.IsolationRules, pods map[str
 		if r == state.SharedCPU {
 			d.judgeCPU(victims, elapsed)
 		}
+
 		for _, v := range victims {
 			switch r {
 			case state.SharedDisk:
@@ -62,6 +66,7 @@ func (d *Detector) Step(now time.Time, rules *state.IsolationRules, pods map[str
 			case state.SharedNetwork:
 				d.judgeNetwork(v)
 			}
+
 			v.endIf(now, d.outdated)
 			for _, f := range v.active {
 				d.named[f.neighbor()] = append(d.named[f.neighbor()], f)
@@ -74,7 +79,8 @@ func (d *Detector) Step(now time.Time, rules *state.IsolationRules, pods map[str
 // undisturbed returns the databases that can be judged, and ends the findings of the others.
 func (d *Detector) undisturbed(r state.SharedResource, uids []string) (victims []*victim) {
 	for _, uid := range uids {
-		p, key := d.pods[uid], Key{uid, r}
+		p := d.pods[uid]
+		key := Key{uid, r}
 		if !p.Database {
 			continue
 		}
@@ -98,6 +104,7 @@ func (d *Detector) accuse(v *victim, uid, evidence string) {
 		v.active[i].seen = d.now
 		return
 	}
+
 	f := &finding{uid: uid, victim: v, seen: d.now, NoisyNeighbor: state.NoisyNeighbor{
 		Resource: v.Resource, Pod: d.pods[uid].Namespace + "/" + d.pods[uid].Name, Since: d.now, Evidence: evidence,
 		Suspected: v.Resource != state.SharedCPU,
@@ -111,7 +118,8 @@ func (d *Detector) accuse(v *victim, uid, evidence string) {
 }
 
 func (d *Detector) outdated(f *finding) bool {
-	p, c := d.pods[f.uid], d.caps[f.neighbor()]
+	p := d.pods[f.uid]
+	c := d.caps[f.neighbor()]
 	cleared := f.Suspected && c != nil && c.blocked == notConfirmed && d.now.Before(c.blockedUntil)
 	return p == nil || p.Disturbed || cleared || !f.Capped && d.now.Sub(f.seen) > endAfter
 }
@@ -123,10 +131,12 @@ func (d *Detector) Findings(podUID string) (all []state.NoisyNeighbor, causes []
 		if v == nil {
 			continue
 		}
+
 		all = append(all, v.ended...)
 		for _, f := range v.active {
 			all = append(all, f.NoisyNeighbor)
 		}
+
 		for _, c := range v.causes {
 			if d.now.Sub(c.seen) <= endAfter && c.seen.Sub(c.Since) >= minBadSamples*time.Second {
 				causes = append(causes, c.WaitCause)

@@ -14,13 +14,15 @@ import (
 func TestTheLoopCapsOnlyTheCulpritAndReleasesIt(t *testing.T) {
 	for _, r := range cappable {
 		for seed := range uint64(20) {
-			s, culprit := simulate(r, seed), string(rune('a'+seed%3))
+			s := simulate(r, seed)
+			culprit := string(rune('a' + seed%3))
 			s.run(int(seed))
 			s.demand[culprit] = 900
 			s.run(10)
 			require.False(t, s.waiting)
 			require.Equal(t, "batch/"+culprit, s.finding(t).Pod)
-			before, slow := s.used[culprit], 0
+			before := s.used[culprit]
+			slow := 0
 			for range 600 {
 				s.run(1)
 				require.Len(t, s.active, 1)
@@ -54,7 +56,9 @@ func TestAnHourOfSteadyLoadHasNoFinding(t *testing.T) {
 func TestPageCacheAndNetworkAreOnlySuspected(t *testing.T) {
 	for _, r := range []state.SharedResource{state.SharedPageCache, state.SharedNetwork} {
 		s := simulate(r, 1)
-		s.demand["b"], s.demand["db"], s.demand[Host] = 1000, 20, 80
+		s.demand["b"] = 1000
+		s.demand["db"] = 20
+		s.demand[Host] = 80
 		s.run(20)
 		f := s.finding(t)
 		require.Equal(t, []any{r, "batch/b", true}, []any{f.Resource, f.Pod, f.Suspected})
@@ -68,11 +72,15 @@ func TestNextAgentFindsTheSameNeighbor(t *testing.T) {
 		s := simulate(r, 1, func(s *simulation) {
 			s.rules.Throttle = false
 			if r == state.SharedDisk { // even its queue is faster than slowRequest
-				s.service, s.overload, s.pages = 100*time.Microsecond, time.Millisecond, 5
+				s.service = 100 * time.Microsecond
+				s.overload = time.Millisecond
+				s.pages = 5
 			}
 		})
 		require.Empty(t, s.Baselines())
-		s.demand["b"], s.demand["db"], s.demand[Host] = 3000, 20, 80
+		s.demand["b"] = 3000
+		s.demand["db"] = 20
+		s.demand[Host] = 80
 		s.run(20)
 		stored := s.Baselines()
 		s.run(20)
@@ -90,29 +98,55 @@ func TestOtherCausesBlameNoNeighbor(t *testing.T) {
 		resource state.SharedResource
 		change   func(*simulation)
 	}{
-		"lock waits":         {state.SharedDisk, func(s *simulation) { s.demand["a"], s.extra.Asleep = 600, time.Second }},
-		"a slower disk":      {state.SharedDisk, func(s *simulation) { s.demand["a"], s.extra.Disk = 30, time.Second }},
+		"lock waits": {state.SharedDisk, func(s *simulation) {
+			s.demand["a"] = 600
+			s.extra.Asleep = time.Second
+		}},
+		"a slower disk": {state.SharedDisk, func(s *simulation) {
+			s.demand["a"] = 30
+			s.extra.Disk = time.Second
+		}},
 		"its own load":       {state.SharedDisk, func(s *simulation) { s.demand["db"] = 2000 }},
 		"its own disk limit": {state.SharedDisk, func(s *simulation) { s.all["db"].Limits.ReadIOPS = 100 }},
 		"its own CPU limit":  {state.SharedCPU, func(s *simulation) { s.throttled = time.Second / 2 }},
 		"its memory limit": {state.SharedPageCache, func(s *simulation) {
-			s.demand["db"], s.demand[Host], s.all["db"].AtMemoryLimit = 20, 80, true
+			s.demand["db"] = 20
+			s.demand[Host] = 80
+			s.all["db"].AtMemoryLimit = true
 		}},
 		"reclaim in another pod": {state.SharedPageCache, func(s *simulation) {
-			s.demand["db"], s.demand[Host], s.noRefaults = 20, 80, true
+			s.demand["db"] = 20
+			s.demand[Host] = 80
+			s.noRefaults = true
 		}},
 		"a larger loss than the growth explains": {state.SharedPageCache, func(s *simulation) {
-			s.demand["db"], s.demand[Host], s.demand["a"], s.demand["b"], s.demand["c"] = 20, 1000, 80, 0, 0
+			s.demand["db"] = 20
+			s.demand[Host] = 1000
+			s.demand["a"] = 80
+			s.demand["b"] = 0
+			s.demand["c"] = 0
 		}},
-		"a deleted table":       {state.SharedPageCache, func(s *simulation) { s.demand["db"] = 20 }},
-		"an intact cache":       {state.SharedPageCache, func(*simulation) {}},
-		"its egress limit":      {state.SharedNetwork, func(s *simulation) { s.all["db"].Limits.Egress = 100 << 20 }},
-		"its fault":             {state.SharedDisk, func(s *simulation) { s.all["db"].Disturbed = true }},
-		"a neighbor's fault":    {state.SharedCPU, func(s *simulation) { s.all["a"].Disturbed, s.demand["b"] = true, 700 }},
-		"a process of the host": {state.SharedDisk, func(s *simulation) { s.demand["a"], s.demand[Host] = 200, 5000 }},
-		"a distant bottleneck":  {state.SharedNetwork, func(s *simulation) { s.demand["a"], s.demand[Host] = 150, 5000 }},
-		"another disk":          {state.SharedDisk, func(s *simulation) { s.meter.Device = "8:16" }},
-		"other CPUs":            {state.SharedCPU, func(s *simulation) { s.elsewhere, s.demand["db"] = "a", 1000 }},
+		"a deleted table":  {state.SharedPageCache, func(s *simulation) { s.demand["db"] = 20 }},
+		"an intact cache":  {state.SharedPageCache, func(*simulation) {}},
+		"its egress limit": {state.SharedNetwork, func(s *simulation) { s.all["db"].Limits.Egress = 100 << 20 }},
+		"its fault":        {state.SharedDisk, func(s *simulation) { s.all["db"].Disturbed = true }},
+		"a neighbor's fault": {state.SharedCPU, func(s *simulation) {
+			s.all["a"].Disturbed = true
+			s.demand["b"] = 700
+		}},
+		"a process of the host": {state.SharedDisk, func(s *simulation) {
+			s.demand["a"] = 200
+			s.demand[Host] = 5000
+		}},
+		"a distant bottleneck": {state.SharedNetwork, func(s *simulation) {
+			s.demand["a"] = 150
+			s.demand[Host] = 5000
+		}},
+		"another disk": {state.SharedDisk, func(s *simulation) { s.meter.Device = "8:16" }},
+		"other CPUs": {state.SharedCPU, func(s *simulation) {
+			s.elsewhere = "a"
+			s.demand["db"] = 1000
+		}},
 	} {
 		s := simulate(c.resource, 1)
 		s.demand["a"] = 1000
@@ -137,7 +171,10 @@ func TestWhichNeighborsAreCapped(t *testing.T) {
 		{"throttleNamespaces", func(s *simulation) { s.rules.ThrottleNamespaces = nil }},
 		{"client of the database", func(s *simulation) { s.client = "a" }},
 		{"system pod", func(s *simulation) { s.all["a"].System = true }},
-		{"stall the journal", func(s *simulation) { s.meter, s.sharedWrites = writes, true }},
+		{"stall the journal", func(s *simulation) {
+			s.meter = writes
+			s.sharedWrites = true
+		}},
 		{"same database cluster", database("bank", "orders", state.GradeLongTail)},
 		{"same database cluster", database("bank", "", state.GradeLongTail)},
 		{"grade is not lower", database("batch", "x", state.GradeImportant)},
@@ -212,7 +249,8 @@ func TestCapDoesNotStayAtItsFloor(t *testing.T) {
 	s.demand["a"] = 900
 	s.run(20)
 	require.Len(t, s.active, 1)
-	s.demand["a"], s.service = 300, 20*time.Millisecond
+	s.demand["a"] = 300
+	s.service = 20 * time.Millisecond
 	s.run(400)
 	require.Empty(t, s.active)
 }
@@ -232,7 +270,8 @@ func TestHardNeighborsAreFoundAndConfirmed(t *testing.T) {
 		}},
 		"before the agent": {"a", func(s *simulation, i int) float64 {
 			if i == 100 {
-				s.Detector, s.active = NewDetector(s, nil), nil
+				s.Detector = NewDetector(s, nil)
+				s.active = nil
 			}
 			return 900
 		}},
@@ -245,6 +284,7 @@ func TestHardNeighborsAreFoundAndConfirmed(t *testing.T) {
 				}
 				s.run(1)
 			}
+
 			findings, _ := s.Findings("db")
 			require.Len(t, findings, len(c.culprits), "%s %s", name, r)
 			for _, f := range findings {
@@ -259,7 +299,8 @@ func TestPodsOfOneWorkloadCountTogether(t *testing.T) {
 	s := simulate(state.SharedCPU, 1)
 	s.demand["a"] = 600
 	for _, pod := range []string{"c", "d", "e", "f"} {
-		s.all[pod].Workload, s.demand[pod] = "job", 120
+		s.all[pod].Workload = "job"
+		s.demand[pod] = 120
 	}
 	s.run(10)
 	require.ElementsMatch(t, []string{"batch/a", "batch/c", "batch/d", "batch/e", "batch/f"}, s.reported())
@@ -320,12 +361,24 @@ func TestCausesOtherThanPods(t *testing.T) {
 		change   func(*simulation)
 	}{
 		{state.CauseHost, state.SharedCPU, func(s *simulation) { s.demand[Host] = 900 }},
-		{state.CauseHost, state.SharedDisk, func(s *simulation) { s.demand[Host], s.demand["a"] = 900, 350 }},
+		{state.CauseHost, state.SharedDisk, func(s *simulation) {
+			s.demand[Host] = 900
+			s.demand["a"] = 350
+		}},
 		{state.CauseOwnLoad, state.SharedCPU, func(s *simulation) { s.demand["db"] = 1000 }},
 		{state.CauseOwnLoad, state.SharedDisk, func(s *simulation) { s.demand["db"] = 1000 }},
-		{state.CauseSlowerStorage, state.SharedDisk, func(s *simulation) { s.service, s.demand["a"] = 4*s.service, 400 }},
-		{state.CauseMoreReads, state.SharedDisk, func(s *simulation) { s.pages, s.demand["a"] = 5, 400 }},
-		{state.CauseUnknown, state.SharedCPU, func(s *simulation) { s.samplerErr, s.demand["a"] = errors.New("no BTF"), 900 }},
+		{state.CauseSlowerStorage, state.SharedDisk, func(s *simulation) {
+			s.service = 4 * s.service
+			s.demand["a"] = 400
+		}},
+		{state.CauseMoreReads, state.SharedDisk, func(s *simulation) {
+			s.pages = 5
+			s.demand["a"] = 400
+		}},
+		{state.CauseUnknown, state.SharedCPU, func(s *simulation) {
+			s.samplerErr = errors.New("no BTF")
+			s.demand["a"] = 900
+		}},
 	} {
 		s := simulate(c.resource, 1)
 		c.change(s)
@@ -355,7 +408,8 @@ func TestBufferedWritesAreNotBlamedOnTheHostOnCgroupV1(t *testing.T) {
 
 func TestHostAndOwnLoadAreReportedTogether(t *testing.T) {
 	s := simulate(state.SharedCPU, 1)
-	s.demand["db"], s.demand[Host] = 600, 700
+	s.demand["db"] = 600
+	s.demand[Host] = 700
 	s.run(10)
 	require.ElementsMatch(t, []string{string(state.CauseHost), string(state.CauseOwnLoad)}, s.reported())
 }
@@ -373,7 +427,8 @@ func TestQuieterClientIsNoNetworkNeighbor(t *testing.T) {
 	s := simulate(state.SharedNetwork, 1)
 	s.calls = 20
 	s.run(15)
-	s.service, s.demand["a"] = 30*time.Millisecond, 500
+	s.service = 30 * time.Millisecond
+	s.demand["a"] = 500
 	s.run(60)
 	require.Empty(t, s.reported())
 }
@@ -391,7 +446,10 @@ func TestTheLinkIsReadOnlyIfANeighborSends(t *testing.T) {
 }
 
 func TestFullLinkThatSlowsItsClientIsSuspected(t *testing.T) {
-	s := simulate(state.SharedNetwork, 1, func(s *simulation) { s.service, s.overload = 13*time.Millisecond, 52*time.Millisecond })
+	s := simulate(state.SharedNetwork, 1, func(s *simulation) {
+		s.service = 13 * time.Millisecond
+		s.overload = 52 * time.Millisecond
+	})
 	s.calls = 15
 	s.run(15)
 	s.demand["a"] = 1000
@@ -421,7 +479,8 @@ func TestWhatReleasesACapImmediately(t *testing.T) {
 func TestStatementsWithoutWaitClassesUseTheCounters(t *testing.T) {
 	for _, r := range cappable {
 		s := simulate(r, 1, func(s *simulation) { s.pooled = true })
-		s.demand["a"], s.extra.Asleep = 500, time.Second
+		s.demand["a"] = 500
+		s.extra.Asleep = time.Second
 		s.run(120)
 		require.Empty(t, s.reported(), "a lock wait")
 
@@ -436,8 +495,11 @@ func TestStatementsWithoutWaitClassesUseTheCounters(t *testing.T) {
 func TestWaitsBeforeShortStatements(t *testing.T) {
 	for wait, named := range map[time.Duration]bool{500 * time.Microsecond: true, 50 * time.Microsecond: false} {
 		s := simulate(state.SharedCPU, 1, func(s *simulation) {
-			s.beforeRead, s.calls, s.overload = true, 1000, wait
-			s.service, s.extra.CPU = 10*time.Microsecond, 50*time.Microsecond
+			s.beforeRead = true
+			s.calls = 1000
+			s.overload = wait
+			s.service = 10 * time.Microsecond
+			s.extra.CPU = 50 * time.Microsecond
 		})
 		s.demand["a"] = 900
 
@@ -474,6 +536,7 @@ func TestSlowStartDoesNotHideACongestedDisk(t *testing.T) {
 	for range 5 {
 		second(30, 0.004)
 	}
+
 	require.False(t, k.congested)
 	second(300, 0.055)
 	require.True(t, k.congested, k.String())

@@ -10,13 +10,16 @@ import (
 
 const (
 	// A disk may have a queue from this average number of requests in flight, or from this utilization.
-	queueDepth, fullUtilization = 2, 0.9
+	queueDepth      = 2
+	fullUtilization = 0.9
 	// slowRequest counts as high latency on a disk that has never been seen without a queue.
 	slowRequest = 2 * time.Millisecond
 	// Latency is high from highFactor times its usual value. Without a queue, a change must reach changeFactor.
-	highFactor, changeFactor = 2, 3
+	highFactor   = 2
+	changeFactor = 3
 	// minRequests is the smallest number from which a mean is learned, and learnSteps how long that takes.
-	minRequests, learnSteps = 5, 5
+	minRequests = 5
+	learnSteps  = 5
 	// sleepersPerWait is how many sessions one delayed commit is assumed to keep asleep at most.
 	sleepersPerWait = 6
 )
@@ -28,14 +31,19 @@ type usual struct {
 }
 
 func (u *usual) add(x float64) {
-	const fallSteps, riseSteps = 10, 600
+	const (
+		fallSteps = 10
+		riseSteps = 600
+	)
 	steps := min(u.samples+1, fallSteps)
 	if u.known() && x > highFactor*u.value {
 		steps = riseSteps
 	} else if u.known() && x > u.value {
 		steps = 3 * fallSteps
 	}
-	u.value, u.samples = u.value+(x-u.value)/float64(steps), u.samples+1
+
+	u.value = u.value + (x-u.value)/float64(steps)
+	u.samples = u.samples + 1
 }
 
 func (u usual) known() bool { return u.samples >= learnSteps }
@@ -64,17 +72,22 @@ func (k *disk) hostIsProven() bool {
 }
 
 func (k *disk) update(now DiskCounters, elapsed time.Duration) {
-	was, seconds := k.counters, elapsed.Seconds()
-	read, written := now.Reads.minus(was.Reads), now.Writes.minus(was.Writes)
-	k.counters, k.shares = now, nil
-	k.depth, k.load = (read.Seconds+written.Seconds)/seconds, (read.cost()+written.cost())/seconds
+	was := k.counters
+	seconds := elapsed.Seconds()
+	read := now.Reads.minus(was.Reads)
+	written := now.Writes.minus(was.Writes)
+	k.counters = now
+	k.shares = nil
+	k.depth = (read.Seconds + written.Seconds) / seconds
+	k.load = (read.cost() + written.cost()) / seconds
 	k.writeLoad = written.cost() / seconds
 	// Reads and writes differ too much for one mean, so the direction that takes more time stands for the disk.
 	main := read
 
 	k.usual = &k.usualRead
 	if written.Seconds > read.Seconds {
-		main, k.usual = written, &k.usualWrite
+		main = written
+		k.usual = &k.usualWrite
 	}
 
 	k.latency = main.Seconds / max(main.Requests, 1)
@@ -123,17 +136,21 @@ func (d *Detector) readDisks(elapsed time.Duration) {
 }
 
 func diskSample(v state.Interval) sample {
-	s, t := sampleOf(v), v.Waits()
-	s.wait, s.base = t.Disk.Seconds(), (t.Total() - t.Client - t.Asleep + t.Asleep/sleepersPerWait).Seconds()
+	s := sampleOf(v)
+	t := v.Waits()
+	s.wait = t.Disk.Seconds()
+	s.base = (t.Total() - t.Client - t.Asleep + t.Asleep/sleepersPerWait).Seconds()
 	if !v.HasStatements && v.WaitsForDisk() {
-		s.wait, s.base = v.IOStall.Seconds(), (v.IOStall + v.CPU).Seconds()
+		s.wait = v.IOStall.Seconds()
+		s.base = (v.IOStall + v.CPU).Seconds()
 	}
 	return s
 }
 
 func (d *Detector) judgeDisk(v *victim) {
 	p := d.pods[v.Pod]
-	s, k := diskSample(p.Interval), d.slowestDisk(v)
+	s := diskSample(p.Interval)
+	k := d.slowestDisk(v)
 	if k.congested && s.material(s.wait) {
 		v.waited = d.now
 	}
@@ -149,6 +166,7 @@ func (d *Detector) judgeDisk(v *victim) {
 			}
 		}
 	}
+
 	d.attribute(v, s, func(sum sample, percent float64) string {
 		total := sum.behind.total()
 		return fmt.Sprintf("%s, and this load is %.0f%% of its work (database %.0f%%, host %.0f%%)",
@@ -165,6 +183,7 @@ func (v *victim) judgeWithoutQueue(now time.Time, k *disk) {
 	if sum.calls < minRequests {
 		return
 	}
+
 	switch read := sum.readBytes / sum.calls; {
 	case !sum.material(sum.wait) || sum.wait < minWait.Seconds():
 	case k.slowSteps >= learnSteps:
@@ -173,6 +192,7 @@ func (v *victim) judgeWithoutQueue(now time.Time, k *disk) {
 		v.explain(now, state.CauseMoreReads,
 			fmt.Sprintf("a request reads %s from disk, usually %s", formatBytes(read), formatBytes(v.readBytes.value)))
 	}
+
 	v.latency.add(sum.latency())
 	v.readBytes.add(sum.readBytes / sum.calls)
 }
@@ -184,7 +204,8 @@ func (d *Detector) slowestDisk(v *victim) *disk {
 		for _, device := range d.node.Stack(volume) {
 			k := d.disks[device]
 			if k != nil && (k.congested && !worst.congested || k.congested == worst.congested && k.latency > worst.latency) {
-				worst, v.device = k, device
+				worst = k
+				v.device = device
 			}
 		}
 	}
@@ -208,6 +229,7 @@ func (d *Detector) diskShares(device string, rates map[string]Usage) shares {
 					read = max(read, m.cost(rate))
 				}
 			}
+
 			k.shares[uid] = read + written
 			k.unchargedWrites -= written
 		}

@@ -10,7 +10,8 @@ const (
 	// maxDelayedACK is what a quiet client adds to the round-trip time (TCP_DELACK_MIN in include/net/tcp.h).
 	maxDelayedACK = 45 * time.Millisecond
 	// Suspects together send at least minSent bytes per second, and minLinkShare of the link's speed.
-	minSent, minLinkShare = 1 << 20, 0.2
+	minSent      = 1 << 20
+	minLinkShare = 0.2
 )
 
 // judgeNetwork suspects the largest senders after two high round-trip times in a row.
@@ -23,14 +24,18 @@ func (d *Detector) judgeNetwork(v *victim) {
 	if v.slowTrips < 2 || d.now.Sub(v.waited) > maxRateAge {
 		return
 	}
-	rates, sent := d.ratesOf(v.Resource), shares{}
+
+	rates := d.ratesOf(v.Resource)
+	sent := shares{}
 	for uid, usage := range rates {
 		sent[uid] = usage[Meter{}]
 	}
+
 	uids, sum := d.major(v, sent)
 	if sum < minSent || sum < minLinkShare*d.node.LinkRate() || atOwnLimit(p, v.Resource, rates[v.Pod]) {
 		return
 	}
+
 	for _, uid := range uids {
 		d.accuse(v, uid, fmt.Sprintf("the round-trip time is %.1f ms, usually %.1f ms, and the neighbor sends %s/s",
 			1e3*v.roundTrip.Seconds(), 1e3*v.latency.value, formatBytes(sent[uid])))
@@ -39,14 +44,17 @@ func (d *Detector) judgeNetwork(v *victim) {
 
 func (v *victim) addRoundTrip(now time.Time, roundTrip time.Duration) {
 	sum := v.window.sum()
-	callRate, margin := sum.calls/max(sum.length, 1), minAddedRoundTrip
+	callRate := sum.calls / max(sum.length, 1)
+	margin := minAddedRoundTrip
 	if callRate < v.callRate/2 {
 		margin = maxDelayedACK
 	}
 	// A full link also makes clients quieter, so the larger margin must not add to the factor.
 	high := max(highFactor*v.latency.value+minAddedRoundTrip.Seconds(), v.latency.value+margin.Seconds())
 	if v.latency.samples > 0 && roundTrip.Seconds() > high {
-		v.slowTrips, v.roundTrip, v.waited = v.slowTrips+1, roundTrip, now
+		v.slowTrips = v.slowTrips + 1
+		v.roundTrip = roundTrip
+		v.waited = now
 		return
 	}
 	v.latency.add(roundTrip.Seconds())

@@ -13,7 +13,8 @@ const RecoveryTime = 30 * time.Second
 // Observe sets the fields that come from the pod's instance.
 func (p *Pod) Observe(in *state.InstanceStatus, now time.Time) {
 	r := &in.Resources
-	p.Database, p.Devices = true, devicesInUse(in)
+	p.Database = true
+	p.Devices = devicesInUse(in)
 	p.AtMemoryLimit = r.MemoryLimitBytes > 0 && r.MemoryUsageBytes >= r.MemoryLimitBytes/10*9
 	p.Interval = in.Interval
 	p.Disturbed = now.Sub(in.Interval.LastDisturbed) < RecoveryTime

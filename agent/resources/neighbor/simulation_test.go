@@ -154,10 +154,12 @@ func (s *simulation) run(seconds int) {
 		for _, uid := range slices.Sorted(maps.Keys(s.demand)) {
 			rates[uid] = s.demand[uid] * (0.97 + 0.06*s.random.Float64())
 			if c, ok := s.active[Key{uid, s.resource}]; ok {
-				rates[uid], s.history = min(rates[uid], float64(c.Rate)), append(s.history, c.Rate)
+				rates[uid] = min(rates[uid], float64(c.Rate))
+				s.history = append(s.history, c.Rate)
 			}
 			s.used[uid] += rates[uid]
 		}
+
 		delete(rates, s.elsewhere)
 		s.serve(rates)
 		s.clock = s.clock.Add(time.Second)
@@ -173,7 +175,8 @@ func (s *simulation) serve(rates shares) {
 		wait += s.overload
 	}
 
-	db, spent := s.all["db"], s.extra
+	db := s.all["db"]
+	spent := s.extra
 	switch s.resource {
 	case state.SharedCPU:
 		spent.RunQueue += wait

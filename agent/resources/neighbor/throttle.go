@@ -19,7 +19,8 @@ type Cap struct {
 // throttle advances all caps, and records in each finding what is done about it.
 func (d *Detector) throttle(rules *state.IsolationRules) map[Key]Cap {
 	// The end of one trial empties a window that other caps still need in this step.
-	caps, windows := map[Key]Cap{}, map[*victim]window{}
+	caps := map[Key]Cap{}
+	windows := map[*victim]window{}
 	for _, v := range d.victims {
 		if len(v.active) > 0 {
 			windows[v] = v.window
@@ -28,6 +29,7 @@ func (d *Detector) throttle(rules *state.IsolationRules) map[Key]Cap {
 			d.ratesOf(v.Resource) // a cap needs two readings
 		}
 	}
+
 	for key, findings := range d.named {
 		exempt := func(f *finding) string { return whyExempt(rules, key.Resource, d.pods[f.victim.Pod], d.pods[key.Pod]) }
 		entitled := slices.DeleteFunc(slices.Clone(findings), func(f *finding) bool { return exempt(f) != "" })
@@ -36,13 +38,16 @@ func (d *Detector) throttle(rules *state.IsolationRules) map[Key]Cap {
 		if why == "" {
 			caps[key] = Cap{c.meter, int64(c.limit) + 1}
 		}
+
 		for _, f := range findings {
 			f.setAction(cmp.Or(exempt(f), why))
 			if f.Capped && c.confirmed && c.victim == f.victim {
-				f.Suspected, f.Action = false, "the neighbor was capped, and the database became faster"
+				f.Suspected = false
+				f.Action = "the neighbor was capped, and the database became faster"
 			}
 		}
 	}
+
 	for key, c := range d.caps {
 		if _, wanted := caps[key]; c.active() && !wanted {
 			c.release(d.now, 0, notNeeded)
@@ -52,7 +57,8 @@ func (d *Detector) throttle(rules *state.IsolationRules) map[Key]Cap {
 }
 
 func (f *finding) setAction(whyNoCap string) {
-	f.Action, f.Capped = "the neighbor was capped", whyNoCap == ""
+	f.Action = "the neighbor was capped"
+	f.Capped = whyNoCap == ""
 	if whyNoCap != "" {
 		f.Action = "the neighbor is not capped: " + whyNoCap
 	}
@@ -77,6 +83,7 @@ func (d *Detector) advance(key Key, entitled []*finding, windows map[*victim]win
 	case d.mayStallJournal(key.Pod, c.meter):
 		return sharedJournal
 	}
+
 	suffers := slices.ContainsFunc(entitled, func(f *finding) bool {
 		s := windows[f.victim].last(1)[0]
 		return s.bad && s.latency() > highFactor*f.victim.latency.value
@@ -104,7 +111,9 @@ func (d *Detector) startTrial(c *control, f *finding, w window) (whyNot string) 
 	case !f.seen.Equal(d.now) || meter.cost(rate) < minCapped:
 		return notNeeded
 	}
-	c.blocked, c.loop = "", loop{
+
+	c.blocked = ""
+	c.loop = loop{
 		meter: meter, limit: firstCap * rate, before: rate, harmful: rate,
 		victim: f.victim, exposed: exposed, started: d.now, used: d.now,
 	}

@@ -34,9 +34,11 @@ func (d *Detector) ratesOf(r state.SharedResource) map[string]Usage {
 	if elapsed == 0 {
 		return was.rates
 	}
+
 	is := reading{time: d.now, counters: d.node.Usage(r)}
 	if elapsed <= maxRateAge {
-		is.rates, is.previous = map[string]Usage{}, was.rates
+		is.previous = was.rates
+		is.rates = map[string]Usage{}
 		for uid := range was.counters {
 			is.rates[uid] = Usage{}
 			for m, n := range is.counters[uid] {
@@ -48,6 +50,7 @@ func (d *Detector) ratesOf(r state.SharedResource) map[string]Usage {
 			}
 		}
 	}
+
 	d.readings[r] = is
 	return is.rates
 }
@@ -62,7 +65,9 @@ func (d *Detector) heaviest(key Key, device string) (meter Meter, rate float64) 
 		score := m.cost(n) * (1 + float64(len(stack))/4)
 		order := cmp.Or(cmp.Compare(score, best), cmp.Compare(m.Device, meter.Device), cmp.Compare(m.Limit, meter.Limit))
 		if order > 0 && (device == "" || slices.Contains(stack, device)) {
-			meter, rate, best = m, n, score
+			meter = m
+			rate = n
+			best = score
 		}
 	}
 	return meter, rate

@@ -63,7 +63,8 @@ type cause struct {
 func (v *victim) explain(now time.Time, kind state.WaitCauseKind, evidence string) {
 	v.causes = slices.DeleteFunc(v.causes, func(c cause) bool { return now.Sub(c.seen) > endAfter })
 	if i := slices.IndexFunc(v.causes, func(c cause) bool { return c.Kind == kind }); i >= 0 {
-		v.causes[i].Evidence, v.causes[i].seen = evidence, now
+		v.causes[i].Evidence = evidence
+		v.causes[i].seen = now
 		return
 	}
 	v.causes = append(v.causes, cause{state.WaitCause{Kind: kind, Resource: v.Resource, Since: now, Evidence: evidence}, now})
@@ -75,7 +76,8 @@ func (v *victim) endIf(now time.Time, match func(*finding) bool) {
 		if !match(f) {
 			return false
 		}
-		f.Until, f.Capped = now, false
+		f.Until = now
+		f.Capped = false
 		v.ended = append(v.ended[max(0, len(v.ended)+1-keepEnded):], f.NoisyNeighbor)
 		return true
 	})

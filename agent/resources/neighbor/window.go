@@ -11,15 +11,18 @@ import (
 
 const (
 	// windowSamples is how many steps are judged together. minBadSamples of them must be bad, in any order.
-	windowSamples, minBadSamples = 20, 3
+	windowSamples = 20
+	minBadSamples = 3
 	// minWait is about 15 samples of a run queue.
 	minWait = 150 * time.Millisecond
 	// A workload counts if it has majorPart of the largest share, and its pod if it has minShare of the wait.
-	majorPart, minShare = 1.0 / 3, 0.02
+	majorPart = 1.0 / 3
+	minShare  = 0.02
 	// sampledShare of a CPU wait can count beside any larger share, because it is measured, not inferred from usage.
 	sampledShare = 0.15
 	// jointShare is how much of the wait the named pods must have together. It must be leadOverHost times the host's.
-	jointShare, leadOverHost = 0.45, 1.25
+	jointShare   = 0.45
+	leadOverHost = 1.25
 )
 
 // shares divides a quantity by pod UID, with Host for the rest.
@@ -34,7 +37,8 @@ func (s shares) total() (sum float64) {
 
 // scaled returns the same proportions with another total.
 func (s shares) scaled(total float64) shares {
-	out, sum := shares{}, s.total()
+	out := shares{}
+	sum := s.total()
 	for uid, n := range s {
 		if n > 0 && total > 0 {
 			out[uid] = n * total / sum
@@ -114,7 +118,9 @@ func (d *Detector) workloadOf(v *victim, uid string) string {
 // major returns the other pods with a large share, and its sum. The pods of one workload count together.
 func (d *Detector) major(v *victim, s shares) (uids []string, sum float64) {
 	workload := func(uid string) string { return d.workloadOf(v, uid) }
-	workloads, top, total := shares{}, 0.0, s.total()
+	workloads := shares{}
+	top := 0.0
+	total := s.total()
 	for uid, n := range s {
 		workloads[workload(uid)] += n
 		top = max(top, workloads[workload(uid)])

@@ -211,11 +211,13 @@ func (as *assignments) confined(all []state.InstanceStatus) []numa.Workload {
 		} else if widened := as.wideningOf(in.Cgroup.ID); widened != nil {
 			in.Placement = placementOn(widened.home())
 		}
+
 		if in.Placement != nil {
 			w := workload(&in)
 			as.addDedicatedCores(&w, &in)
 			if as.outgrown(in.Cgroup.ID) {
-				w.MemoryBytes, w.InUse = 0, nil
+				w.MemoryBytes = 0
+				w.InUse = nil
 			}
 			placed = append(placed, w)
 		}
@@ -230,7 +232,8 @@ func (as *assignments) addDedicatedCores(w *numa.Workload, in *state.InstanceSta
 		return
 	}
 
-	w.CPUs, w.Cores = c.cpus, numa.Cores(in.Cores)
+	w.CPUs = c.cpus
+	w.Cores = numa.Cores(in.Cores)
 	if w.Cores == numa.SharedCores {
 		w.Cores = numa.OwnCores // they stay dedicated until the reconciler releases them
 	}
@@ -239,7 +242,8 @@ func (as *assignments) addDedicatedCores(w *numa.Workload, in *state.InstanceSta
 // describeCores sets the dedicated-core status of an instance in a snapshot.
 func (as *assignments) describeCores(in *state.InstanceStatus) {
 	c := as.coresOf(in.Cgroup.ID)
-	in.Cores, in.OwnCPUs = wantedCores(in, c.requested), c.cpus.String()
+	in.Cores = wantedCores(in, c.requested)
+	in.OwnCPUs = c.cpus.String()
 	switch {
 	case in.Cores == "" || in.OwnCPUs != "":
 	case c.why != "":
@@ -269,6 +273,7 @@ func (as *assignments) canStayOn(nodes []state.Node, in *state.InstanceStatus, r
 	if r.MemoryLimitBytes == 0 {
 		return false
 	}
+
 	now := *in
 	now.Resources = r
 	w := workload(&now)
@@ -276,6 +281,7 @@ func (as *assignments) canStayOn(nodes []state.Node, in *state.InstanceStatus, r
 	if minNodes(own, w) > on.Len() {
 		return false // these nodes are too small
 	}
+
 	least := minNodes(nodes, w)
 	return on.Len() == least || on.Len() > least && (on.Len() < host.UsableNodes(nodes) || on.Equal(as.home(in.Cgroup.ID)))
 }
@@ -308,16 +314,20 @@ func (as *assignments) placement(nodes []state.Node, in *state.InstanceStatus) *
 	if len(nodes) < 2 {
 		return nil
 	}
-	if home := as.home(in.Cgroup.ID); home.Len() > 1 && home.Len() < host.UsableNodes(nodes) && host.SameList(in.Resources.MemoryNodes, home.String()) {
+	if home := as.home(in.Cgroup.ID); home.Len() > 1 && home.Len() < host.UsableNodes(nodes) &&
+		host.SameList(in.Resources.MemoryNodes, home.String()) {
 		return placementOn(home)
 	}
+
 	if n, err := strconv.Atoi(strings.TrimSpace(in.Resources.MemoryNodes)); err == nil {
 		return &state.Placement{Policy: placementPolicy(in), Node: n}
 	}
+
 	minimal := host.Declared(in).NUMA == state.NUMAMinimalNodes
 	if !minimal && !as.isManual(in.Cgroup.ID) {
 		return nil
 	}
+
 	on, ok := host.ConfinedTo(nodes, in, in.Resources)
 	everywhere := on.Len() == host.UsableNodes(nodes)
 	if !minimal {
@@ -334,7 +344,8 @@ func (as *assignments) placement(nodes []state.Node, in *state.InstanceStatus) *
 func placementOn(nodes numa.CPUSet) *state.Placement {
 	p := &state.Placement{Policy: numa.SingleNode, Node: nodes.First()}
 	if nodes.Len() > 1 {
-		p.Policy, p.Others = state.NUMAMinimalNodes, nodes.List()[1:]
+		p.Policy = state.NUMAMinimalNodes
+		p.Others = nodes.List()[1:]
 	}
 	return p
 }

@@ -45,7 +45,12 @@ func newVersion1(t *testing.T) *version1 {
 // has sets what a cgroup has, as the kernel or somebody else does.
 func (v *version1) has(dir, cpus, mems string) {
 	v.t.Helper()
-	for file, list := range map[string]string{"cpuset.cpus": cpus, "cpuset.effective_cpus": cpus, "cpuset.mems": mems, "cpuset.effective_mems": mems} {
+	for file, list := range map[string]string{
+		"cpuset.cpus":           cpus,
+		"cpuset.effective_cpus": cpus,
+		"cpuset.mems":           mems,
+		"cpuset.effective_mems": mems,
+	} {
 		fakenode.Write(v.t, filepath.Join(v.Root, "cgroup/cpuset", dir, file), list+"\n")
 	}
 }
@@ -96,7 +101,8 @@ func TestVersion1KeepsExternalWrites(t *testing.T) {
 func TestOnVersion1AnInstanceLeavesCPUsThatAnotherPodHasAlone(t *testing.T) {
 	v := newVersion1(t)
 	kubelet := func(shared, own string) {
-		fakenode.Write(t, filepath.Join(v.Root, "proc/1/root", fakenode.CPUManagerState), `{"policyName":"static","defaultCpuSet":"`+shared+`","entries":{`+own+`}}`)
+		fakenode.Write(t, filepath.Join(v.Root, "proc/1/root", fakenode.CPUManagerState),
+			`{"policyName":"static","defaultCpuSet":"`+shared+`","entries":{`+own+`}}`)
 		v.a.kubelet.Refresh()
 	}
 	kubelet("0,2-7", `"u2":{"db":"1"}`)
@@ -150,6 +156,7 @@ func TestVersion1WidensOnlyTheMemoryNodes(t *testing.T) {
 	for in, why := range v.a.endangered(v.a.Snapshot()) {
 		require.True(t, v.a.giveWay(t.Context(), in, why))
 	}
+
 	require.Contains(t, turn(t, v.a).PlacementErr, "its pin is widened")
 	for file, want := range map[string]string{"cpuset.cpus": "0-1", "cpuset.mems": "0-3", memoryMigrateFile: "0"} {
 		fakenode.RequireFile(t, filepath.Join(dir, file), want)

@@ -78,6 +78,7 @@ func (ca *cpuAllocator) unmanagedCores(in *state.InstanceStatus) (coreAllocation
 	if err != nil {
 		return c, err
 	}
+
 	has, err := numa.ParseCPUSet(in.Resources.CPUs)
 	if err == nil && m.Static && ca.kubelet.InPod(&in.Instance) && has.Intersect(m.Shared).Len() == 0 {
 		c.cpus = has
@@ -104,17 +105,22 @@ func (ca *cpuAllocator) markUnmanagedCPUs(snap *state.Snapshot, placed []numa.Wo
 
 // allocate returns an instance's CPUs on the given nodes. Those are dedicated cores if requested and
 // available, and all shared CPUs otherwise.
-func (ca *cpuAllocator) allocate(snap *state.Snapshot, in *state.InstanceStatus, t *numa.Topology, on numa.CPUSet) (numa.CPUSet, coreAllocation) {
+func (ca *cpuAllocator) allocate(
+	snap *state.Snapshot, in *state.InstanceStatus, t *numa.Topology, on numa.CPUSet,
+) (numa.CPUSet, coreAllocation) {
 	now := ca.assignments.coresOf(in.Cgroup.ID)
 	c := coreAllocation{requested: now.requested}
 	w := workload(in)
-	w.Nodes, w.Cores, w.CPUs = on, numa.Cores(in.Cores), now.cpus
+	w.Nodes = on
+	w.Cores = numa.Cores(in.Cores)
+	w.CPUs = now.cpus
 	if w.Cores != numa.SharedCores {
 		c.why = ca.mustShare(snap, in)
 		if c.why != "" {
 			w.Cores = numa.SharedCores
 		}
 	}
+
 	var others []numa.Workload
 	if len(snap.Nodes) == 1 {
 		others = ca.singleNodeWorkloads(snap, t, w.Cores)
@@ -124,12 +130,14 @@ func (ca *cpuAllocator) allocate(snap *state.Snapshot, in *state.InstanceStatus,
 			ca.markUnmanagedCPUs(snap, others)
 		}
 	}
+
 	others = slices.DeleteFunc(others, func(w numa.Workload) bool { return w.ID == in.ID })
 	cpus, missing := numa.NewLedger(t, others...).CPUs(&w)
 	var lacks []string
 	for _, m := range missing {
 		lacks = append(lacks, fmt.Sprintf("node %d %s", m.Node, m))
 	}
+
 	switch {
 	case len(lacks) > 0:
 		c.why = strings.Join(lacks, ", ")
@@ -178,6 +186,7 @@ func (ca *cpuAllocator) fingerprint(snap *state.Snapshot) string {
 			fmt.Fprintf(&b, "%d %v %d %s %s\n", in.Cgroup.ID, in.Placement.Nodes(), in.Resources.CPUMillicores, in.Cores, c.cpus)
 		}
 	}
+
 	if !own {
 		return ""
 	}
@@ -194,6 +203,7 @@ func (ca *cpuAllocator) availableTopology(in *state.Instance) (*numa.Topology, e
 	if err != nil {
 		return nil, err
 	}
+
 	g, err := ca.host.Open(in)
 	if err != nil {
 		return t, nil
@@ -244,6 +254,7 @@ func (ca *cpuAllocator) singleNodeWorkloads(snap *state.Snapshot, t *numa.Topolo
 		if err != nil || !ca.assignments.inCPUPartition(in) || has.Intersect(host.CPUsOf(t, on)).Len() == 0 {
 			continue
 		}
+
 		w := workload(in)
 		w.Nodes = on
 		ca.assignments.addDedicatedCores(&w, in)
@@ -263,10 +274,13 @@ func (ca *cpuAllocator) whyUnmanaged(snap *state.Snapshot, in *state.InstanceSta
 	if ca.tracker.suspended(in) {
 		return ca.tracker.why(in)
 	}
+
 	t, err := ca.availableTopology(&in.Instance)
-	if err := errors.Join(err, snapshot.Require("pin", snap), ca.kubelet.CheckPinLasts(&in.Instance), ca.kubelet.CheckPin(&in.Instance)); err != nil {
+	if err := errors.Join(err, snapshot.Require("pin", snap), ca.kubelet.CheckPinLasts(&in.Instance),
+		ca.kubelet.CheckPin(&in.Instance)); err != nil {
 		return units.OneLine(err)
 	}
+
 	has, err := numa.ParseCPUSet(in.Resources.CPUs)
 	if (err != nil || host.CPUsOf(t, t.NodeIDs()).Minus(has).Len() > 0) && !ca.pins.wrote(&in.Instance, "cpuset.cpus") {
 		return reasonUnmanagedCpuset

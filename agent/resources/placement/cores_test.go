@@ -23,10 +23,13 @@ func pairs(t *testing.T) *fixture {
 	for n, cpus := range []string{"0-3", "4-7"} {
 		fakenode.Write(t, filepath.Join(f.Root, fmt.Sprintf("sys/devices/system/node/node%d/cpulist", n)), cpus+"\n")
 	}
+
 	fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/cpu/online"), "0-7\n")
 	for cpu := range 8 {
-		fakenode.Write(t, filepath.Join(f.Root, fmt.Sprintf("sys/devices/system/cpu/cpu%d/topology/thread_siblings_list", cpu)), fmt.Sprintf("%d-%d\n", cpu&^1, cpu|1))
+		fakenode.Write(t, filepath.Join(f.Root, fmt.Sprintf("sys/devices/system/cpu/cpu%d/topology/thread_siblings_list", cpu)),
+			fmt.Sprintf("%d-%d\n", cpu&^1, cpu|1))
 	}
+
 	for _, dir := range []string{"", "db"} {
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup", dir, "cpuset.cpus.effective"), "0-7\n")
 	}
@@ -145,6 +148,7 @@ func TestExclusiveCoresLeaveEnoughForOthers(t *testing.T) {
 				require.NoError(t, err)
 				return
 			}
+
 			require.ErrorIs(t, err, reject.ErrRefused)
 			require.ErrorContains(t, err, tt.says)
 			require.Equal(t, before, f.Content(t))
@@ -155,7 +159,14 @@ func TestExclusiveCoresLeaveEnoughForOthers(t *testing.T) {
 func TestInstanceSharesCPUsUntilCoresAreFree(t *testing.T) {
 	f := pairs(t)
 	f.begins(t, "ledger", 0, nil)
-	f.begins(t, "orders", 1, &state.Declared{Namespace: "db", Pod: "orders", PodUID: "u1", Policy: "db/postgres", NUMA: state.NUMASingleNode, Cores: "one-thread"})
+	f.begins(t, "orders", 1, &state.Declared{
+		Namespace: "db",
+		Pod:       "orders",
+		PodUID:    "u1",
+		Policy:    "db/postgres",
+		NUMA:      state.NUMASingleNode,
+		Cores:     "one-thread",
+	})
 	a := f.agent(t)
 	for node := range 2 { // it may run on both
 		_, err := a.Place(t.Context(), "ledger", "", &node, Options{})

@@ -48,15 +48,20 @@ func (rc *reconciler) refreshCPUs(ctx context.Context, h *tracked, nodes []state
 			warn(units.OneLine(err))
 		}
 	}
+
 	if rc.allocationPaused {
 		return
 	}
+
 	k := rc.kubelet.State()
 	changed := h.fingerprint != rc.fingerprint || in.OwnCPUs != "" && !host.SameList(in.OwnCPUs, in.Resources.CPUs)
-	if !changed && (time.Since(h.cpusCheckedAt) < cpuRefreshInterval && h.cpusCheckedAt.After(k.Since) || (k.Static == nil || !*k.Static) && !slices.ContainsFunc(nodes, lacks)) {
+	if !changed && (time.Since(h.cpusCheckedAt) < cpuRefreshInterval && h.cpusCheckedAt.After(k.Since) ||
+		(k.Static == nil || !*k.Static) && !slices.ContainsFunc(nodes, lacks)) {
 		return
 	}
-	h.cpusCheckedAt, h.fingerprint = time.Now(), rc.fingerprint
+
+	h.cpusCheckedAt = time.Now()
+	h.fingerprint = rc.fingerprint
 	wrote, err := rc.writeCPUs(ctx, in, on)
 	if wrote {
 		rc.placer.syncRuntime(ctx, in)
@@ -64,6 +69,7 @@ func (rc *reconciler) refreshCPUs(ctx context.Context, h *tracked, nodes []state
 	if errors.Is(err, kubelet.ErrNoAnswer) {
 		h.cpusCheckedAt = time.Time{}
 	}
+
 	why := units.OneLine(err)
 	if why != "" && why != h.cpusErr {
 		warn(why)
@@ -90,22 +96,27 @@ func (rc *reconciler) writeCPUs(ctx context.Context, in *state.InstanceStatus, o
 		}
 		return false, err
 	}
+
 	t, err := rc.kubelet.TopologyFor(&in.Instance)
 	if err != nil {
 		return false, err
 	}
+
 	g, err := rc.host.Open(&in.Instance)
 	if err != nil {
 		return false, err
 	}
+
 	now, err := host.ReadCgroup(g)
 	if err != nil {
 		return false, err
 	}
+
 	above, err := parentCPUs(g)
 	if err != nil {
 		return false, err
 	}
+
 	has, err := numa.ParseCPUSet(now.CPUs)
 	all := host.CPUsOf(t, on)
 	may, cores := rc.cpus.allocate(rc.snapshots.Latest(), in, t.Only(above), on)
@@ -116,6 +127,7 @@ func (rc *reconciler) writeCPUs(ctx context.Context, in *state.InstanceStatus, o
 	if err := rc.pins.recordCores(&in.Instance, cores); err != nil {
 		return false, err
 	}
+
 	if !may.Equal(has) {
 		if err := rc.placer.setCPUs(ctx, tx, in, g, may, on); err != nil {
 			return false, err
@@ -136,15 +148,20 @@ func (rc *reconciler) reconcileCores(ctx context.Context, snap *state.Snapshot, 
 	if !c.divided && c.cpus.Len() == 0 && (rc.fingerprint == "" || !rc.assignments.inCPUPartition(in)) {
 		return false
 	}
-	h, now := rc.tracker.of(in), time.Now()
-	same := h.fingerprint == rc.fingerprint && now.Sub(h.cpusCheckedAt) < cpuRefreshInterval && h.cpusCheckedAt.After(rc.kubelet.State().Since)
+
+	h := rc.tracker.of(in)
+	now := time.Now()
+	same := h.fingerprint == rc.fingerprint && now.Sub(h.cpusCheckedAt) < cpuRefreshInterval &&
+		h.cpusCheckedAt.After(rc.kubelet.State().Since)
 	if same || rc.allocationPaused || in.Err != "" || now.Before(h.next) {
 		return true
 	}
+
 	var err error
 	if rc.host.Cgroups().Version() == 1 {
 		err = rc.pins.recordOffline(&in.Instance)
 	}
+
 	var wrote bool
 	if err == nil {
 		wrote, err = rc.writeShare(ctx, h, snap, *in)
@@ -169,7 +186,8 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 	if tx.Closed() || rc.migrations.of(in.Cgroup.ID) != nil {
 		return false, nil
 	}
-	h.cpusCheckedAt, h.fingerprint = time.Now(), rc.fingerprint
+	h.cpusCheckedAt = time.Now()
+	h.fingerprint = rc.fingerprint
 	g, err := rc.host.Open(&in.Instance)
 	if err != nil {
 		return false, err
@@ -200,7 +218,8 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 		}
 		return false, rc.recordUnmanaged(&in, why)
 	}
-	may, cores := all, coreAllocation{requested: was.requested}
+	may := all
+	cores := coreAllocation{requested: was.requested}
 	if rc.assignments.inCPUPartition(&in) {
 		may, cores = rc.cpus.allocate(snap, &in, t, on)
 	}
@@ -217,14 +236,16 @@ func (rc *reconciler) writeShare(ctx context.Context, h *tracked, snap *state.Sn
 		wrote = len(out.Changes) > 0
 	default:
 		// Save the state first, so that the next agent knows that the cpuset is still restricted.
-		if err := rc.pins.recordCores(&in.Instance, coreAllocation{requested: cores.requested, cpus: cores.cpus, divided: true}); err != nil {
+		if err := rc.pins.recordCores(&in.Instance,
+			coreAllocation{requested: cores.requested, cpus: cores.cpus, divided: true}); err != nil {
 			return false, err
 		}
 
 		wrote = !may.Equal(has)
 		if wrote {
 			if err := rc.placer.setCPUs(ctx, tx, &in, g, may, on); err != nil {
-				return false, errors.Join(err, rc.pins.recordCores(&in.Instance, coreAllocation{requested: cores.requested, why: units.OneLine(err), divided: true}))
+				return false, errors.Join(err,
+					rc.pins.recordCores(&in.Instance, coreAllocation{requested: cores.requested, why: units.OneLine(err), divided: true}))
 			}
 		}
 	}
@@ -248,6 +269,7 @@ func (rc *reconciler) recordUnmanaged(in *state.InstanceStatus, why string) erro
 	if in.Cores == "" {
 		c.cpus = numa.CPUSet{}
 	}
-	c.why, c.divided = why, rc.assignments.coresOf(in.Cgroup.ID).divided && rc.pins.wrote(&in.Instance, "cpuset.cpus")
+	c.why = why
+	c.divided = rc.assignments.coresOf(in.Cgroup.ID).divided && rc.pins.wrote(&in.Instance, "cpuset.cpus")
 	return rc.pins.recordCores(&in.Instance, c)
 }

@@ -80,6 +80,7 @@ func TestAnInstanceIsPlacedAnewWhenItsNodeIsGone(t *testing.T) {
 			if row.begun {
 				a.assignments.setGoal(in.Cgroup.ID, numa.NewCPUSet(3))
 			}
+
 			fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node3/cpulist"), "\n")
 			if row.left != "3" {
 				require.NoError(t, os.RemoveAll(filepath.Join(f.Root, "sys/devices/system/node/node3")))
@@ -87,6 +88,7 @@ func TestAnInstanceIsPlacedAnewWhenItsNodeIsGone(t *testing.T) {
 					fakenode.Write(t, filepath.Join(f.Root, fmt.Sprintf("sys/devices/system/node/node%d/distance", n)), "10 20 20\n")
 				}
 			}
+
 			f.SetCpuset(t, "0-5", row.left)
 			a.rereadTopology()
 			placed := 0
@@ -121,7 +123,8 @@ func TestAnInstanceGetsTheCPUsOfItsNodeThatComeOnline(t *testing.T) {
 			a := f.agent(t)
 			cpus := filepath.Join(f.Root, "cgroup/db/orders/cpuset.cpus")
 			tx := a.writer.Lock()
-			require.NoError(t, a.pins.record(in, []change.FileChange{{Path: cpus, CgroupID: in.Cgroup.ID, New: row.wrote}}, row.wants == ""))
+			require.NoError(t,
+				a.pins.record(in, []change.FileChange{{Path: cpus, CgroupID: in.Cgroup.ID, New: row.wrote}}, row.wants == ""))
 			tx.Unlock()
 			require.Empty(t, turn(t, a).PlacementErr)
 			fakenode.RequireFile(t, cpus, "0")
@@ -147,7 +150,8 @@ func TestAnInstanceLeavesCPUsThatAnotherPodHasAlone(t *testing.T) {
 	fakenode.Write(t, filepath.Join(node, "node0/cpulist"), "0-2\n")
 	fakenode.Write(t, filepath.Join(node, "node1/cpulist"), "3\n")
 	f.SetCpuset(t, "0-2", "0")
-	fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.CPUManagerState), `{"policyName":"static","defaultCpuSet":"0-1,3-7","entries":{"u2":{"db":"2"}}}`)
+	fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.CPUManagerState),
+		`{"policyName":"static","defaultCpuSet":"0-1,3-7","entries":{"u2":{"db":"2"}}}`)
 	a := f.agent(t)
 	a.kubelet.Refresh()
 	cpus := filepath.Join(f.Root, "cgroup/db/orders/cpuset.cpus")

@@ -81,6 +81,7 @@ func (es *estimator) measure(ctx context.Context, nodes []state.Node, in *state.
 	if err != nil {
 		return f // a move fails for the same reason
 	}
+
 	pids, _ := g.Procs() // likewise
 	f.processes = len(pids)
 	found, err := es.locate(ctx, es.host.ProcRoot(), pids)
@@ -88,6 +89,7 @@ func (es *estimator) measure(ctx context.Context, nodes []state.Node, in *state.
 		f.Footprint = *found
 		return f
 	}
+
 	es.log.Debug("estimating a migration from the cgroup's counters", "component", "agent", "instance", in.ID, "err", err)
 	// Assume the worst, that all processes share all memory.
 	if now, err := host.ReadCgroup(g); err == nil {
@@ -106,6 +108,7 @@ func (es *estimator) speedOn(nodes []state.Node) pages.Speed {
 	if len(nodes) < 2 {
 		return pages.Speed{}
 	}
+
 	es.once.Do(func() {
 		speed, err := es.measureSpeed(nodes[0].ID, nodes[1].ID)
 		if err != nil {
@@ -125,12 +128,14 @@ func (f *footprint) moveTo(nodes []int) estimate {
 	var cpu, calls float64
 	for _, r := range f.Regions {
 		remote := bytesOutside(nodes, state.Resources{NodeBytes: r.Bytes})
-		e.bytes, e.total = e.bytes+remote, e.total+bytesOutside(nil, state.Resources{NodeBytes: r.Bytes})
+		e.bytes = e.bytes + remote
+		e.total = e.total + bytesOutside(nil, state.Resources{NodeBytes: r.Bytes})
 		cpu += float64(remote) / float64(r.PageSize) * f.pageTime(r)
 		if r.Processes == 1 && remote > 0 {
 			calls = float64(f.processes) // each has memory of its own
 		}
 	}
+
 	calls += cpu / float64(batchTime)
 	e.moving = time.Duration(f.slowdown * (pauseFactor*cpu + calls*float64(f.speed.Call)))
 	e.takes = e.moving + time.Duration(f.slowdown*pauseFactor*float64(withOverhead(f.Scan)))

@@ -113,12 +113,19 @@ func (f *fixture) agentOn(t testing.TB, h *host.Host, cfg testConfig, log *slog.
 		Runtime: a.runtime, RuntimeSync: writer.NewRuntimeSync(a.writer, a.runtime, a.faults, a.kubelet), Capacity: a.capacity,
 		Profiles: a.profiles, Store: store, Policy: a.policy, Trends: a.trends, Faults: a.faults, Resizes: a.resizes,
 	})
-	a.assignments, a.pins, a.moves = store.assignments, store.pins, store.moves
-	a.migrations, a.migrator, a.scheduler, a.tracker = a.placer.migrations, a.placer.migrator, a.placer.scheduler, a.reconciler.tracker
-	a.place, a.reconciler.pinner = a.placer.enforce, a
+	a.assignments = store.assignments
+	a.pins = store.pins
+	a.moves = store.moves
+	a.migrations = a.placer.migrations
+	a.migrator = a.placer.migrator
+	a.scheduler = a.placer.scheduler
+	a.tracker = a.reconciler.tracker
+	a.reconciler.pinner = a
+	a.place = a.placer.enforce
 	if h.ProcRoot() != "/proc" {
 		a.placer.estimator.measureSpeed = func(int, int) (pages.Speed, error) { return pages.Speed{}, nil }
 	}
+
 	a.rereadTopology()
 	t.Cleanup(a.Close)
 	a.tick(t.Context())
@@ -140,6 +147,7 @@ func (a *testAgent) tick(ctx context.Context) {
 	if a.policy.TakeChanged() {
 		a.discovery.Invalidate()
 	}
+
 	collect.Timed(next, "instances", func() error { return a.discovery.Refresh(ctx) })
 	collect.Timed(next, "topology", func() error { return a.resources.ReportNodes(next) })
 	collect.Timed(next, "resources", func() error { return a.resources.ReportInstances(next, a.discovery.Result().Instances) })

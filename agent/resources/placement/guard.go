@@ -102,7 +102,8 @@ func (gd *guard) Guard(ctx context.Context) {
 // awaitPins waits for a snapshot with an instance to protect, and returns false if ctx ends first.
 func (gd *guard) awaitPins(ctx context.Context) bool {
 	for {
-		next, snap := gd.placer.snapshots.Next(), gd.placer.snapshots.Latest()
+		next := gd.placer.snapshots.Next()
+		snap := gd.placer.snapshots.Latest()
 		if snap != nil && snap == gd.withPins {
 			return true
 		}
@@ -110,6 +111,7 @@ func (gd *guard) awaitPins(ctx context.Context) bool {
 			gd.withPins = snap
 			return true
 		}
+
 		select {
 		case <-ctx.Done():
 			return false
@@ -123,6 +125,7 @@ func confinedInstances(snap *state.Snapshot) ([]*state.InstanceStatus, []numa.Wo
 	if snap == nil || len(snap.Nodes) < 2 {
 		return nil, nil
 	}
+
 	var instances []*state.InstanceStatus
 	var confined []numa.Workload
 	for i := range snap.Instances {
@@ -143,10 +146,12 @@ func (gd *guard) endangered(snap *state.Snapshot) map[*state.InstanceStatus]wide
 	if len(confined) == 0 {
 		return nil
 	}
+
 	memory, err := readNodeMemory(gd.placer.host, snap.Nodes)
 	if err != nil {
 		return nil // the topology collector reports it
 	}
+
 	lacksHugePages := func(w numa.Workload) bool {
 		return len(w.UntouchedHugePages) > 0 && ledgerWithout(memory.Topology, confined, w.ID).MissingHugePages(&w) > 0
 	}
@@ -156,6 +161,7 @@ func (gd *guard) endangered(snap *state.Snapshot) map[*state.InstanceStatus]wide
 			gd.addUntouched(instances, confined, 0) // the servers themselves may have taken the pages
 		}
 	}
+
 	found := map[*state.InstanceStatus]widening{}
 	for i, w := range confined {
 		var lacking string
@@ -176,7 +182,8 @@ func (gd *guard) endangered(snap *state.Snapshot) map[*state.InstanceStatus]wide
 // addUntouched sets the untouched huge pages of each instance's workload.
 func (gd *guard) addUntouched(instances []*state.InstanceStatus, workloads []numa.Workload, maxAge time.Duration) {
 	if time.Since(gd.untouchedAt) >= maxAge {
-		gd.untouched, gd.untouchedAt = map[uint64]map[int64]int64{}, time.Now()
+		gd.untouched = map[uint64]map[int64]int64{}
+		gd.untouchedAt = time.Now()
 	}
 	for i, in := range instances {
 		if _, known := gd.untouched[in.Cgroup.ID]; !known {

@@ -23,7 +23,11 @@ type attended struct {
 }
 
 func newAttended() *attended {
-	return &attended{a: &reporter{migrations: newMigrations(newAssignments()), trends: trendbook.NewBook()}, in: state.Instance{ID: "orders", Cgroup: state.Cgroup{ID: 7}}, took: map[int]uint64{}}
+	return &attended{
+		a:    &reporter{migrations: newMigrations(newAssignments()), trends: trendbook.NewBook()},
+		in:   state.Instance{ID: "orders", Cgroup: state.Cgroup{ID: 7}},
+		took: map[int]uint64{},
+	}
 }
 
 // goes on for some time, in which statements take about 2 to the power of exponent seconds.
@@ -34,7 +38,9 @@ func (b *attended) goes(d time.Duration, exponent int) (last *state.LastMove) {
 		b.took[8*exponent] += 100
 		b.count += 100
 		s := &state.Snapshot{Time: time.Now(), Instances: []state.InstanceStatus{{
-			Instance: b.in, Statements: &state.Statements{}, Operations: []state.Operation{{Name: "select", Count: b.count, Native: b.took}},
+			Instance:   b.in,
+			Statements: &state.Statements{},
+			Operations: []state.Operation{{Name: "select", Count: b.count, Native: b.took}},
 		}}}
 		b.a.trends.Add(s)
 		b.a.ReportImpact(s)
@@ -60,7 +66,11 @@ func TestMoveImpactIsMeasured(t *testing.T) {
 		b.goes(time.Minute, 1)
 		last := b.goes(time.Hour, 5)
 		require.Equal(t, []any{"1", began, ended}, []any{last.To, last.Began, last.Ended})
-		for when, tt := range map[*state.StatementTimes]time.Duration{&last.Before: time.Second, &last.During: 4 * time.Second, &last.After: 2 * time.Second} {
+		for when, tt := range map[*state.StatementTimes]time.Duration{
+			&last.Before: time.Second,
+			&last.During: 4 * time.Second,
+			&last.After:  2 * time.Second,
+		} {
 			require.InEpsilon(t, tt, when.P99, 0.1)
 			require.InEpsilon(t, tt, when.P50, 0.1)
 		}

@@ -67,16 +67,19 @@ func (sc *scheduler) CheckMemory(snap *state.Snapshot, in *state.InstanceStatus,
 	if len(sc.assignments.confined([]state.InstanceStatus{now})) == 0 || sc.assignments.outgrown(in.Cgroup.ID) {
 		return nil
 	}
+
 	placed := sc.placed(snap)
 	w := findWorkload(placed, in.ID)
 	if w == nil {
 		return nil
 	}
+
 	sc.anticipateMoves(snap, placed, in.ID)
 	w.MemoryBytes = *want.MemoryBytes
 	if want.CPUMillicores != nil {
 		w.CPUMillicores = *want.CPUMillicores
 	}
+
 	shortage := checkLimit(snap.Nodes, placed, w)
 	if shortage == nil {
 		return nil
@@ -140,7 +143,9 @@ func (sc *scheduler) destination(
 	p, err := numa.Place(ordinary, placed, r)
 	if err != nil {
 		// A resize can overcommit CPUs, so the CPU limits of others must not keep an instance from its memory.
-		r.Cores, r.CPUs, placed = numa.SharedCores, numa.CPUSet{}, slices.Clone(placed)
+		r.Cores = numa.SharedCores
+		r.CPUs = numa.CPUSet{}
+		placed = slices.Clone(placed)
 		for i := range placed {
 			placed[i].CPUMillicores = 0
 		}

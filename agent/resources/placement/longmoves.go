@@ -53,7 +53,9 @@ func (p *postponedPin) String() string {
 
 // nearMemory returns a placement on the node that has the instance's memory, in place of one that is too slow to reach. It
 // returns nil if choose rejects that node, or the migration is still too long.
-func nearMemory(nodes []state.Node, memory *footprint, slow *numa.Placement, choose func(node *int) (numa.Placement, error)) *numa.Placement {
+func nearMemory(
+	nodes []state.Node, memory *footprint, slow *numa.Placement, choose func(node *int) (numa.Placement, error),
+) *numa.Placement {
 	node := memory.fullestNode(nodes)
 	if memory.moveTo([]int{node}).check() != nil {
 		return nil
@@ -76,6 +78,7 @@ func (pl *placer) postpone(p *pinning, to numa.CPUSet, o Options, why error) (*w
 	case o.byReconciler:
 		return nil, reject.Refused(fmt.Errorf("it is placed when it next starts, because for %s, %w", host.DescribeNodes(to), why))
 	}
+
 	next := &postponedPin{Nodes: to.List(), Cores: p.cores.requested, PodUID: p.in.PodUID, Container: p.in.Container}
 	result := "is pinned"
 	if o.DryRun {
@@ -83,6 +86,7 @@ func (pl *placer) postpone(p *pinning, to numa.CPUSet, o Options, why error) (*w
 	} else if err := pl.pins.recordPostponed(&p.in.Instance, next); err != nil {
 		return nil, reject.Refused(fmt.Errorf("save the pin of %q (nothing was changed): %w", p.in.ID, err))
 	}
+
 	return &writer.Outcome{Instance: p.in.ID, Resources: p.in.Resources, Reasons: []string{
 		why.Error(),
 		fmt.Sprintf("it %s to %s when its container or service next restarts; to migrate now, use --force", result, host.DescribeNodes(to)),
@@ -94,14 +98,17 @@ func (ps *pinStore) recordPostponed(in *state.Instance, next *postponedPin) erro
 	if err := ps.recordInitialLocked(in); err != nil {
 		return err
 	}
+
 	pins, i, err := ps.pinsWith(in)
 	if err != nil {
 		return err
 	}
+
 	pins[i].Postponed = next
 	if err := ps.save(pins); err != nil {
 		return err
 	}
+
 	ps.assignments.setPostponed(in.Cgroup.ID, next)
 	return nil
 }
@@ -119,6 +126,7 @@ func (p *pinning) deferCPUs() {
 	if !p.estimate.mostlyRemote() || !p.resumed && p.estimate.moving <= maxCPUsFirstTime {
 		return
 	}
+
 	var first []change.FileChange
 	for _, c := range p.widen {
 		if filepath.Base(c.Path) == "cpuset.cpus" {
@@ -153,17 +161,22 @@ func (pl *placer) moveCPUs(p *pinning) error {
 	if len(p.deferred) == 0 {
 		return nil
 	}
+
 	tx := pl.writer.LockInstance(p.in.ID)
 	err := context.Cause(p.migration.ctx)
 	var out *writer.Outcome
 	if err == nil {
 		out, err = pl.pins.write(context.Background(), tx, p.in, p.deferred, false)
 	}
+
 	tx.Unlock()
 	if err != nil {
 		return err
 	}
-	p.widen, p.deferred, p.out.Changes = append(p.widen, p.deferred...), nil, append(p.out.Changes, out.Changes...)
+
+	p.widen = append(p.widen, p.deferred...)
+	p.deferred = nil
+	p.out.Changes = append(p.out.Changes, out.Changes...)
 	pl.syncRuntime(context.Background(), p.in)
 	return nil
 }
@@ -174,6 +187,7 @@ func (pl *placer) leaveCPUsNearMemory(p *pinning, why error) error {
 	if p.migration.ctx.Err() != nil || errors.Is(why, cgroup.ErrGone) {
 		return why
 	}
+
 	memory := pl.estimator.measure(p.migration.ctx, pl.snapshots.Latest().Nodes, &p.in.Instance)
 	if !memory.moveTo(p.migration.nodes.List()).mostlyRemote() {
 		return errors.Join(why, pl.moveCPUs(p))
@@ -181,6 +195,7 @@ func (pl *placer) leaveCPUsNearMemory(p *pinning, why error) error {
 	if _, err := pl.restoreCPUs(p); err != nil {
 		return errors.Join(why, fmt.Errorf("restore its previous CPUs: %w", err))
 	}
+
 	pl.syncRuntime(context.Background(), p.in)
 	return fmt.Errorf("%w; it stays on its previous CPUs, near most of its memory", why)
 }

@@ -197,6 +197,7 @@ func TestAFailedPinLeavesTheCPUsNearTheMemory(t *testing.T) {
 			if attempt > 0 {
 				require.Equal(t, wantCPUs, cpuset("cpus"), "a retry does not move them back and forth")
 			}
+
 			a.hasBuffers(map[int]int64{0: (100 - moved) << 20, 1: moved << 20})
 			_, err = a.placer.finishPin(t.Context(), &p)
 			a.migrations.finish(&p.in.Instance, p.migration)

@@ -63,7 +63,9 @@ type Manager struct {
 
 // New returns a Manager. Unfinished pins resume at the first Reconcile.
 func New(c Config) *Manager {
-	assignments, pins, moves := c.Store.assignments, c.Store.pins, c.Store.moves
+	assignments := c.Store.assignments
+	pins := c.Store.pins
+	moves := c.Store.moves
 	migrations := newMigrations(assignments)
 	tracker := &tracker{watcher: c.Watcher, byInstance: map[string]*tracked{}}
 	migrator := &migrator{
@@ -130,7 +132,9 @@ type Store struct {
 }
 
 // OpenStore loads the pins and the last move.
-func OpenStore(h *host.Host, k *kubelet.Monitor, w *writer.Writer, runtime *cri.Runtime, profiles *admission.Profiles, log *slog.Logger) *Store {
+func OpenStore(
+	h *host.Host, k *kubelet.Monitor, w *writer.Writer, runtime *cri.Runtime, profiles *admission.Profiles, log *slog.Logger,
+) *Store {
 	st := &Store{assignments: newAssignments(), moves: &moveLog{host: h, writer: w, log: log}, profiles: profiles}
 	st.pins = &pinStore{host: h, kubelet: k, writer: w, runtime: runtime, assignments: st.assignments, log: log}
 	st.moves.load()

@@ -84,6 +84,7 @@ func (m *migration) String() string {
 		}
 		return fmt.Sprintf("%s %s full, so its memory is migrating back", host.DescribeNodes(m.nodes), are)
 	}
+
 	progress := fmt.Sprintf("%d%% done", m.percent())
 	if remaining := time.Duration(m.remaining.Load()); remaining >= 10*time.Second {
 		progress += ", about " + units.Estimate(remaining) + " left"
@@ -115,15 +116,18 @@ func (ms *migrations) begin(in *state.Instance, nodes numa.CPUSet) (*migration, 
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
 	if now := ms.by[in.Cgroup.ID]; now != nil {
-		return nil, reject.Refused(fmt.Errorf("%q is already being pinned: %v; wait for that, or cancel it with `mooringctl pin --node all`", in.ID, now))
+		return nil, reject.Refused(
+			fmt.Errorf("%q is already being pinned: %v; wait for that, or cancel it with `mooringctl pin --node all`", in.ID, now))
 	}
+
 	m := &migration{nodes: nodes, began: time.Now(), done: make(chan struct{})}
 	m.ctx, m.stop = context.WithCancelCause(ms.ctx)
 	ms.by[in.Cgroup.ID] = m
 	ms.busy.Add(1)
 	goal, _ := ms.assignments.unfinished(in.Cgroup.ID)
 	if f := ms.impacts[in.Cgroup.ID]; f != nil && nodes.Equal(goal) {
-		f.Ended, f.After = time.Time{}, state.StatementTimes{} // this resumes the previous migration
+		f.Ended = time.Time{}
+		f.After = state.StatementTimes{} // this resumes the previous migration
 	} else {
 		ms.impacts[in.Cgroup.ID] = newImpact(nodes, time.Now())
 	}
@@ -135,11 +139,13 @@ func (ms *migrations) finish(in *state.Instance, m *migration) {
 	defer ms.mu.Unlock()
 	delete(ms.by, in.Cgroup.ID)
 	if f := ms.impacts[in.Cgroup.ID]; f != nil {
-		f.Ended, f.moved = time.Now(), f.moved || m.all.Load() >= minReportedBytes
+		f.Ended = time.Now()
+		f.moved = f.moved || m.all.Load() >= minReportedBytes
 		if !f.moved || m.rollingBack.Load() || context.Cause(m.ctx) == errUnpinned { // the instance did not move
 			delete(ms.impacts, in.Cgroup.ID)
 		}
 	}
+
 	m.stop(nil)
 	close(m.done)
 	ms.busy.Done()
@@ -204,9 +210,11 @@ func (f *impact) add(s *trend.Summary) {
 	default:
 		return
 	}
+
 	if s.Total.Calls == 0 || s.Length <= 0 {
 		return
 	}
+
 	when.Measured += s.Length
 	part := float64(s.Length) / float64(when.Measured)
 	when.P50 += time.Duration(part * float64(s.P50-when.P50))

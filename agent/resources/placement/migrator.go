@@ -69,7 +69,8 @@ func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (
 	mover := pages.Mover{ProcRoot: mg.host.ProcRoot(), To: m.nodes.First(), Home: m.nodes.List()}
 	defer func() { m.migrated += mover.Moved() }()
 	// The cgroup counts no huge pages, and the mover misses parts of transparent ones.
-	expected, remote := m.left.Load(), left
+	expected := m.left.Load()
+	remote := left
 	advance := func(nowRemote int64) error {
 		return m.advance(expected-max(mover.Moved(), remote-nowRemote), time.Now())
 	}
@@ -89,7 +90,8 @@ func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (
 			if err != nil {
 				return err
 			}
-			mover.To, looked = to, time.Now()
+			mover.To = to
+			looked = time.Now()
 		}
 		c.Wait(ctx)
 		return nil
@@ -113,7 +115,8 @@ func (mg *migrator) migrate(in *state.Instance, g *cgroup.Group, m *migration) (
 			return left, err
 		}
 		left = max(left, stuck)
-		mg.log.Info("memory migrated", "component", "agent", "instance", in.ID, "node", m.nodes.String(), "bytes", max(mover.Moved(), m.moved()), "left", left, "err", units.OneLine(err))
+		mg.log.Info("memory migrated", "component", "agent", "instance", in.ID, "node", m.nodes.String(), "bytes",
+			max(mover.Moved(), m.moved()), "left", left, "err", units.OneLine(err))
 		switch {
 		case errors.Is(err, pages.ErrFull), m.ctx.Err() != nil:
 			return left, err
@@ -189,6 +192,7 @@ func (mg *migrator) migrateRemainder(in *state.InstanceStatus, nodes numa.CPUSet
 	if err != nil {
 		return err
 	}
+
 	left, all, err := mg.remoteMemory(g, nodes)
 	if err != nil || float64(left) <= negligibleShare*float64(all) {
 		return err
@@ -196,6 +200,7 @@ func (mg *migrator) migrateRemainder(in *state.InstanceStatus, nodes numa.CPUSet
 	if err := admit(); err != nil {
 		return err
 	}
+
 	m, err := mg.startMove(&in.Instance, nodes.List()...)
 	if err != nil {
 		return err
@@ -234,13 +239,17 @@ func bytesOutside(nodes []int, r state.Resources) int64 {
 // repeated manual pin to one node, which moves leftover pages.
 func (mg *migrator) canSkipMigration(p *pinning) bool {
 	had, err := numa.ParseCPUSet(p.previousMems)
-	if err == nil && had.Len() > 0 && had.Minus(p.migration.nodes).Len() == 0 && (p.migration.nodes.Len() > 1 || !p.manual && mg.host.Cgroups().Version() == 2) {
+	if err == nil && had.Len() > 0 && had.Minus(p.migration.nodes).Len() == 0 &&
+		(p.migration.nodes.Len() > 1 || !p.manual && mg.host.Cgroups().Version() == 2) {
 		return true
 	}
+
 	pids, err := p.group.Procs()
-	if err != nil || mg.host.Cgroups().Version() == 1 || max(p.stray, p.migration.all.Load()) > maxSyncBytes || p.estimate.moving > maxSyncTime {
+	if err != nil || mg.host.Cgroups().Version() == 1 || max(p.stray, p.migration.all.Load()) > maxSyncBytes ||
+		p.estimate.moving > maxSyncTime {
 		return false
 	}
+
 	for _, pid := range pids {
 		if n, err := mg.host.ProcessBytes(pid, "RssFile:", "HugetlbPages:"); err != nil || n > maxSyncBytes {
 			return false
@@ -256,7 +265,8 @@ func (mg *migrator) sweep(p *pinning, out *writer.Outcome) error {
 		_, err = mg.migrate(&p.in.Instance, p.group, p.migration)
 	}
 	if err != nil {
-		return fmt.Errorf("pin %q: it is restricted to %s, but its memory did not migrate: %w", p.in.ID, host.DescribeNodes(p.migration.nodes), err)
+		return fmt.Errorf("pin %q: it is restricted to %s, but its memory did not migrate: %w", p.in.ID,
+			host.DescribeNodes(p.migration.nodes), err)
 	}
 
 	out.Resources, err = mg.host.Stat(&p.in.Instance)
@@ -294,10 +304,12 @@ func (mg *migrator) hugePagesNeeded(g *cgroup.Group, to numa.CPUSet) (int64, err
 	if err != nil || len(on) == 0 {
 		return 0, err
 	}
+
 	t, err := numa.Read(mg.host.SysRoot(), mg.host.ProcRoot())
 	if err != nil {
 		return 0, fmt.Errorf("read topology: %w", err)
 	}
+
 	missing := bytesOutside(to.List(), state.Resources{NodeBytes: on})
 	for _, n := range t.Nodes {
 		for size, pages := range n.HugePages {
@@ -316,14 +328,17 @@ func (mg *migrator) hugePages(g *cgroup.Group) (map[int]int64, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list processes: %w", err)
 	}
+
 	// The processes of a forking server share their huge pages, so read only the largest.
 	var most int64
 	var holder int
 	for _, pid := range pids {
 		if n, err := mg.host.ProcessBytes(pid, "HugetlbPages:"); err == nil && n > most {
-			most, holder = n, pid
+			most = n
+			holder = pid
 		}
 	}
+
 	if most == 0 {
 		return nil, nil
 	}

@@ -64,7 +64,8 @@ type failure struct {
 
 // cooldown describes an instance's cooldown after a failed move, or returns "" if it can move.
 func (m *moveRecord) cooldown(id string, now time.Time) string {
-	f, pause := m.Failed[id], firstCooldown
+	f := m.Failed[id]
+	pause := firstCooldown
 	if f.Times > 1 {
 		pause = repeatCooldown
 	}
@@ -72,7 +73,8 @@ func (m *moveRecord) cooldown(id string, now time.Time) string {
 	if now.Sub(f.Last).Abs() >= pause {
 		return ""
 	}
-	return fmt.Sprintf("moves are suspended until %s because its last move failed: %s", f.Last.Add(pause).UTC().Format("2006-01-02 15:04 UTC"), f.Why)
+	return fmt.Sprintf("moves are suspended until %s because its last move failed: %s",
+		f.Last.Add(pause).UTC().Format("2006-01-02 15:04 UTC"), f.Why)
 }
 
 func (ml *moveLog) path() string { return filepath.Join(ml.host.StateDir(), MovesFile) }
@@ -104,10 +106,13 @@ func (ml *moveLog) begin(m *moveRecord) error {
 // end records the result of an instance's move; why is nil on success. A rejected move counts as a
 // failure, but does not replace the last move. The caller holds the node lock.
 func (ml *moveLog) end(id string, why error) {
-	m, now := *ml.last.Load(), time.Now()
+	m := *ml.last.Load()
+	now := time.Now()
 	if m.Moving {
-		m.Moving, m.Err = false, units.OneLine(why)
+		m.Moving = false
+		m.Err = units.OneLine(why)
 	}
+
 	failed := map[string]failure{}
 	for other, f := range m.Failed {
 		if now.Sub(f.Last).Abs() < 2*repeatCooldown {
@@ -119,6 +124,7 @@ func (ml *moveLog) end(id string, why error) {
 	} else {
 		failed[id] = failure{Times: failed[id].Times + 1, Last: now, Why: units.OneLine(why)}
 	}
+
 	m.Failed = failed
 	ml.last.Store(&m)
 	if err := ml.save(&m); err != nil {
@@ -128,10 +134,14 @@ func (ml *moveLog) end(id string, why error) {
 
 // recordDuration corrects later estimates by the duration of a migration. Load and pauses vary, so it goes only halfway.
 func (ml *moveLog) recordDuration(e estimate, took time.Duration) {
-	const minSlowdown, maxSlowdown = 0.25, 8
+	const (
+		minSlowdown = 0.25
+		maxSlowdown = 8
+	)
 	if e.bytes < maxSyncBytes || e.takes <= 0 {
 		return
 	}
+
 	tx := ml.writer.Lock()
 	defer tx.Unlock()
 	m := *ml.last.Load()

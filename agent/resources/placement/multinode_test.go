@@ -143,7 +143,8 @@ func TestAnInstanceLeavesANodeThatIsSmallerThanOthersWhenItOutgrowsThat(t *testi
 	f, _ := fourNodes(t, state.NUMAMinimalNodes)
 	f.SetCPULimit(t, 1)
 	f.SetCpuset(t, "0-1", "0")
-	fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node0/meminfo"), "Node 0 MemTotal: 1048576 kB\nNode 0 MemFree: 900000 kB\n")
+	fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node0/meminfo"),
+		"Node 0 MemTotal: 1048576 kB\nNode 0 MemFree: 900000 kB\n")
 	a := f.agent(t)
 	require.Empty(t, a.Snapshot().Instances[0].PlacementErr)
 	fakenode.Write(t, filepath.Join(f.Root, "cgroup/db/orders/memory.max"), "2147483648\n")
@@ -291,11 +292,13 @@ func TestANodeWithoutCPUsOrMemoryIsNotLeftOut(t *testing.T) {
 	f, _ := fourNodes(t, state.NUMAMinimalNodes)
 	f.SetCpuset(t, "0-5", "0-2")
 	a := f.agent(t)
-	in, nodes := &a.Snapshot().Instances[0], slices.Clone(a.Snapshot().Nodes)
+	in := &a.Snapshot().Instances[0]
+	nodes := slices.Clone(a.Snapshot().Nodes)
 	require.NotNil(t, a.assignments.placement(nodes, in))
 	nodes[3].CPUs = ""
 	require.Nil(t, a.assignments.placement(nodes, in), "these are all that it could be confined to")
-	nodes[3].CPUs, nodes[3].TotalBytes = "6-7", 0
+	nodes[3].CPUs = "6-7"
+	nodes[3].TotalBytes = 0
 	require.Nil(t, a.assignments.placement(nodes, in))
 }
 
@@ -305,6 +308,7 @@ func TestMemoryFollowsToTheNodeWithTheMostRoom(t *testing.T) {
 	for n, mib := range []int{300, 1000, 600, 100} {
 		f.SetFree(t, n, mib)
 	}
+
 	to, err := a.migrator.mostAvailableNode(numa.NewCPUSet(0, 1, 2, 3), 0)
 	require.NoError(t, err)
 	require.Equal(t, 1, to)
@@ -349,6 +353,7 @@ func TestAddingNodesMigratesNoMemory(t *testing.T) {
 		p := pinning{group: group, previousMems: had, migration: &migration{nodes: numa.NewCPUSet(0, 1)}}
 		require.Equal(t, small, a.migrator.canSkipMigration(&p), had)
 	}
+
 	for _, byHand := range []bool{false, true} {
 		p := pinning{group: group, previousMems: "1", manual: byHand, migration: &migration{nodes: numa.NewCPUSet(1)}}
 		require.Equal(t, !byHand, a.migrator.canSkipMigration(&p), "other CPUs of its node")

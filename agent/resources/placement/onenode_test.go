@@ -166,7 +166,8 @@ func TestSingleNodeRestoresAllCPUs(t *testing.T) {
 			m.settles()
 		},
 		"the policies are gone": func(m *oneNode) {
-			m.Result.Instances[0].Declared, m.Result.Instances[1].Declared = nil, nil
+			m.Result.Instances[0].Declared = nil
+			m.Result.Instances[1].Declared = nil
 			m.settles()
 		},
 		"uninstall": func(m *oneNode) {
@@ -240,11 +241,14 @@ func TestOnOneNodeCoresAreOfThoseThatTheKubeletShares(t *testing.T) {
 	m := newOneNode(t)
 	for name, cpus := range map[string]int{"ledger": 2, "cache": 4} {
 		in := m.starts(name, cpus, state.NUMASingleNode, "")
-		in.Source, in.PodUID = "kubernetes", name
+		in.Source = "kubernetes"
+		in.PodUID = name
 	}
+
 	m.starts("orders", 2, state.NUMASingleNode, "own").Source = "kubernetes"
 	gives := func(own, shared string) {
-		fakenode.Write(t, filepath.Join(m.Root, "proc/1/root", fakenode.CPUManagerState), fmt.Sprintf(`{"policyName":"static","defaultCpuSet":%q,"entries":{"cache":{"db":%q}}}`, shared, own))
+		fakenode.Write(t, filepath.Join(m.Root, "proc/1/root", fakenode.CPUManagerState),
+			fmt.Sprintf(`{"policyName":"static","defaultCpuSet":%q,"entries":{"cache":{"db":%q}}}`, shared, own))
 		for name, list := range map[string]string{"cache": own, "ledger": shared, "orders": shared} {
 			fakenode.Write(t, m.file(name, "cpuset.cpus"), list+"\n")
 		}
@@ -257,6 +261,7 @@ func TestOnOneNodeCoresAreOfThoseThatTheKubeletShares(t *testing.T) {
 		m.settles("cache", "4-7", "orders", "0-1", "ledger", "2-3")
 		gives("0-3", "4-7")
 	}
+
 	m.settles()
 	m.stops("orders")
 	m.settles("cache", "0-3", "ledger", "4-7")
@@ -275,6 +280,7 @@ func TestSingleNodeStopsAfterRepeatedOverwrites(t *testing.T) {
 					time.Sleep(time.Second)
 					fakenode.Write(t, m.file(name, "cpuset.cpus"), "0-7\n")
 				}
+
 				m.settles("orders", "0-7", "ledger", "0-7")
 				require.Contains(t, m.status(name).PlacementErr, "so placement is suspended until")
 				require.NotEmpty(t, m.status("orders").CoresErr)

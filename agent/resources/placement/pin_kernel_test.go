@@ -39,7 +39,8 @@ func holding(t *testing.T, name string, mib int) state.Instance {
 	t.Helper()
 	// dd fills its buffer and then waits for ever to be rid of it.
 	in := inCgroup(t, fmt.Sprintf("taskset -c 0 dd if=/dev/zero bs=%dM count=1 | sleep 1000", mib)).Instance
-	in.Name, in.Source = name, "standalone"
+	in.Name = name
+	in.Source = "standalone"
 	filled := func() bool { return fakenode.AnonymousBytes(t, in.ID, 0) >= int64(mib)<<20 }
 	require.Eventually(t, filled, time.Minute, 50*time.Millisecond)
 	return in
@@ -51,12 +52,14 @@ func isOn(t *testing.T, in *state.Instance, node int) {
 	for _, file := range []string{"cpuset.cpus.effective", "cpuset.mems.effective"} {
 		require.Equal(t, strconv.Itoa(node), fakenode.Read(t, filepath.Join(in.ID, file)))
 	}
-	there, elsewhere := fakenode.AnonymousBytes(t, in.ID, node), fakenode.AnonymousBytes(t, in.ID, 1-node)
+	there := fakenode.AnonymousBytes(t, in.ID, node)
+	elsewhere := fakenode.AnonymousBytes(t, in.ID, 1-node)
 	require.Greater(t, float64(there), 0.99*float64(there+elsewhere))
 }
 
 func TestPinDoesNotStallTheInstance(t *testing.T) {
-	large, small := holding(t, "large", 320), holding(t, "small", 24)
+	large := holding(t, "large", 320)
+	small := holding(t, "small", 24)
 	a := pinnerOf(t, pinConfig(t), large, small)
 	atWork(t, a)
 	var out *writer.Outcome
@@ -116,7 +119,8 @@ func TestAPinGoesOnWithTheNextAgent(t *testing.T) {
 
 	next := pinnerOf(t, cfg, in)
 	atWork(t, next)
-	require.Eventually(t, func() bool { return fakenode.Read(t, filepath.Join(in.ID, "cpuset.mems.effective")) == "1" }, 5*time.Minute, 50*time.Millisecond)
+	require.Eventually(t, func() bool { return fakenode.Read(t, filepath.Join(in.ID, "cpuset.mems.effective")) == "1" }, 5*time.Minute,
+		50*time.Millisecond)
 	// A small remainder migrates after the cpuset has narrowed.
 	require.Eventually(t, func() bool { return next.migrations.of(in.Cgroup.ID) == nil }, time.Minute, 50*time.Millisecond)
 	isOn(t, &in, 1)
@@ -139,7 +143,8 @@ func TestAPodStaysWithinTheCPUsOfItsKubelet(t *testing.T) {
 	}
 	t.Cleanup(func() { require.NoError(t, os.Remove(fakenode.CPUManagerState)) })
 	in := holding(t, "orders", 8)
-	in.Source, in.PodUID = "kubernetes", "u1"
+	in.Source = "kubernetes"
+	in.PodUID = "u1"
 	a := pinnerOf(t, pinConfig(t), in)
 	node := 1
 	kubelet(`{"policyName":"static","defaultCpuSet":"0","entries":{"u2":{"db":"1"}},"checksum":1}`)
@@ -259,7 +264,8 @@ func TestAFullNodeEndsAPin(t *testing.T) {
 	// What earlier tests have read there would be room.
 	require.NoError(t, os.WriteFile("/proc/sys/vm/drop_caches", []byte("3"), 0))
 	free := func() int { // with the page cache, which is room as well
-		b, err := exec.Command("awk", `/MemFree|ctive\(file\)/ {n += $4} END {print int(n/1024)}`, "/sys/devices/system/node/node1/meminfo").Output()
+		b, err := exec.Command("awk", `/MemFree|ctive\(file\)/ {n += $4} END {print int(n/1024)}`,
+			"/sys/devices/system/node/node1/meminfo").Output()
 		require.NoError(t, err)
 		n, err := strconv.Atoi(strings.TrimSpace(string(b)))
 		require.NoError(t, err)
@@ -293,7 +299,8 @@ func TestAFullNodeEndsAPin(t *testing.T) {
 // TestNodePoolMigratesMemory has two instances on node 0, whose limits are too much for its
 // lines, and lets the first of them move.
 func TestNodePoolMigratesMemory(t *testing.T) {
-	large, small := holding(t, "large", 128), holding(t, "small", 8)
+	large := holding(t, "large", 128)
+	small := holding(t, "small", 8)
 	for _, in := range []*state.Instance{&large, &small} {
 		in.Declared = &state.Declared{Namespace: "db", Pod: in.Name, PodUID: in.Name, Policy: "db/postgres", NUMA: state.NUMASingleNode}
 	}
@@ -359,10 +366,12 @@ func cgroupChangesDuring(t *testing.T, root string, halfway func() bool, migrate
 		for _, to := range []string{dir, root} {
 			require.NoError(t, os.WriteFile(filepath.Join(to, "cgroup.procs"), []byte(strconv.Itoa(cmd.Process.Pid)), 0))
 		}
+
 		require.NoError(t, syscall.Rmdir(dir))
 		if started && halfway() {
 			changes++
 		}
+
 		select {
 		case <-done:
 			return changes

@@ -65,7 +65,8 @@ func (p *pin) goal() numa.CPUSet {
 }
 
 func (p *pin) setGoal(nodes numa.CPUSet) {
-	p.Unfinished, p.UnfinishedOn = nil, nil
+	p.Unfinished = nil
+	p.UnfinishedOn = nil
 	switch nodes.Len() {
 	case 0:
 	case 1:
@@ -128,6 +129,7 @@ func (p *pin) add(c change.FileChange) error {
 	if err != nil {
 		return err
 	}
+
 	f.Old = now
 	i := slices.IndexFunc(p.Files, func(o pinFile) bool { return o.Path == f.Path && o.CgroupID == f.CgroupID })
 	if i < 0 {
@@ -135,11 +137,13 @@ func (p *pin) add(c change.FileChange) error {
 		return nil
 	}
 	if last := &p.Files[i]; last.ours(now) {
-		f.Old, f.Prior = last.Old, now
+		f.Old = last.Old
+		f.Prior = now
 		if last.New == f.New && last.widened(now) {
 			f.Prior = last.Prior // this resumes the previous pin
 		}
 	}
+
 	p.Files[i] = f
 	return nil
 }
@@ -166,6 +170,7 @@ func (f *pinFile) widened(now string) bool {
 	if filepath.Base(f.Path) != "cpuset.mems" {
 		return false
 	}
+
 	list, err := numa.ParseCPUSet(now)
 	fresh, errNew := numa.ParseCPUSet(f.New)
 	for _, before := range []string{f.Old, f.Prior} {

@@ -57,9 +57,11 @@ func readPins(dir string) ([]pin, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read pins: %w", err)
 	}
+
 	var pins []pin
 	if err := json.Unmarshal(b, &pins); err != nil {
-		return nil, fmt.Errorf("decode %s: %w; remove the file to continue, but uninstall will then not restore existing pins", filepath.Join(dir, PinsFile), err)
+		return nil, fmt.Errorf("decode %s: %w; remove the file to continue, but uninstall will then not restore existing pins",
+			filepath.Join(dir, PinsFile), err)
 	}
 	return pins, nil
 }
@@ -74,16 +76,20 @@ func (ps *pinStore) record(in *state.Instance, files []change.FileChange, byHand
 	if err := ps.recordInitialLocked(in); err != nil {
 		return err
 	}
+
 	pins, i, err := ps.pinsWith(in)
 	if err != nil {
 		return err
 	}
+
 	noted := byHand && (!pins[i].ByHand || pins[i].Postponed != nil)
 	if noted {
-		pins[i].ByHand, pins[i].Postponed = true, nil
+		pins[i].ByHand = true
+		pins[i].Postponed = nil
 		ps.assignments.setPostponed(in.Cgroup.ID, nil)
 		ps.assignments.setManual(in.Cgroup.ID, true)
 	}
+
 	for _, c := range files {
 		if name := filepath.Base(c.Path); name != "cpuset.cpus" && name != "cpuset.mems" && name != memoryMigrateFile {
 			continue
@@ -93,6 +99,7 @@ func (ps *pinStore) record(in *state.Instance, files []change.FileChange, byHand
 		}
 		noted = true
 	}
+
 	if !noted {
 		return nil
 	}
@@ -108,7 +115,8 @@ func (ps *pinStore) recordLists(in *state.Instance, back []change.FileChange) er
 	}
 	for _, c := range back {
 		f := pinFile{Path: c.Path, CgroupID: c.CgroupID}
-		if name := filepath.Base(c.Path); name != "cpuset.cpus" && name != "cpuset.mems" || slices.ContainsFunc(pins[i].Files, func(o pinFile) bool { return o.Path == f.Path }) {
+		if name := filepath.Base(c.Path); name != "cpuset.cpus" && name != "cpuset.mems" ||
+			slices.ContainsFunc(pins[i].Files, func(o pinFile) bool { return o.Path == f.Path }) {
 			continue
 		}
 
@@ -130,6 +138,7 @@ func (ps *pinStore) recordHome(in *state.InstanceStatus, on numa.CPUSet) {
 	if host.Declared(in).NUMA != state.NUMAMinimalNodes || on.Equal(ps.assignments.home(in.Cgroup.ID)) {
 		return
 	}
+
 	tx := ps.writer.Lock()
 	defer tx.Unlock()
 	pins, i, err := ps.pinsWith(&in.Instance)
@@ -138,7 +147,8 @@ func (ps *pinStore) recordHome(in *state.InstanceStatus, on numa.CPUSet) {
 		err = ps.save(pins)
 	}
 	if err != nil {
-		ps.log.Warn("cannot save the placement; the agent might move the instance after a restart", "component", "agent", "instance", in.ID, "err", err)
+		ps.log.Warn("cannot save the placement; the agent might move the instance after a restart", "component", "agent", "instance", in.ID,
+			"err", err)
 	}
 	ps.assignments.setHome(in.Cgroup.ID, on)
 }
@@ -154,7 +164,8 @@ func (ps *pinStore) pinsWith(in *state.Instance) (pins []pin, i int, err error) 
 	var cores numa.Cores
 	for _, p := range all {
 		if manual, requested := p.inherited(); manual && wasPinOf(&p, in) {
-			byHand, cores = true, requested
+			byHand = true
+			cores = requested
 		}
 	}
 	pins = slices.DeleteFunc(all, func(p pin) bool { return p.BootID != ps.host.BootID() })
@@ -164,7 +175,8 @@ func (ps *pinStore) pinsWith(in *state.Instance) (pins []pin, i int, err error) 
 		}
 	}
 	pins = slices.DeleteFunc(pins, func(p pin) bool {
-		return !p.Gone.IsZero() && (p.requestedNodes().Len() == 0 || len(pins) >= maxPins || time.Since(p.Gone) > pinRetention || wasPinOf(&p, in))
+		return !p.Gone.IsZero() &&
+			(p.requestedNodes().Len() == 0 || len(pins) >= maxPins || time.Since(p.Gone) > pinRetention || wasPinOf(&p, in))
 	})
 
 	i = slices.IndexFunc(pins, func(p pin) bool { return isPinOf(&p, in) })
@@ -173,12 +185,14 @@ func (ps *pinStore) pinsWith(in *state.Instance) (pins []pin, i int, err error) 
 	}
 
 	if len(pins) >= maxPins {
-		return nil, 0, fmt.Errorf("%s has reached its maximum of %d pinned cgroups: unpin some instances first", filepath.Join(ps.host.StateDir(), PinsFile), len(pins))
+		return nil, 0, fmt.Errorf("%s has reached its maximum of %d pinned cgroups: unpin some instances first",
+			filepath.Join(ps.host.StateDir(), PinsFile), len(pins))
 	}
 	ps.assignments.setManual(in.Cgroup.ID, byHand)
 	ps.assignments.setPostponed(in.Cgroup.ID, nil) // old kernels reuse the ID of a removed cgroup
 	ps.assignments.setCores(in.Cgroup.ID, coreAllocation{requested: cores})
-	return append(pins, pin{Instance: in.ID, Cgroup: in.Cgroup, BootID: ps.host.BootID(), Since: time.Now(), ByHand: byHand, Cores: cores}), len(pins), nil
+	return append(pins,
+		pin{Instance: in.ID, Cgroup: in.Cgroup, BootID: ps.host.BootID(), Since: time.Now(), ByHand: byHand, Cores: cores}), len(pins), nil
 }
 
 // isGone reports whether the cgroup of a record was removed. A record from recordHome may have no files.
@@ -207,6 +221,7 @@ func (ps *pinStore) recordGoal(in *state.Instance, nodes numa.CPUSet) error {
 			return err
 		}
 	}
+
 	ps.assignments.setGoal(in.Cgroup.ID, nodes)
 	return nil
 }
@@ -231,6 +246,7 @@ func (ps *pinStore) load() {
 		ps.log.Warn("cannot resume the pins that were in progress before the agent restarted", "component", "agent", "err", err)
 		return
 	}
+
 	found := false
 	for i := range pins {
 		p := &pins[i]
@@ -245,11 +261,13 @@ func (ps *pinStore) load() {
 		ps.assignments.setCores(p.Cgroup.ID, coreAllocation{requested: p.Cores, cpus: numa.NewCPUSet(p.Own...), divided: p.Divided})
 		found = p.inferNodes() || found
 	}
+
 	if !found {
 		return
 	}
 	if err := ps.save(pins); err != nil {
-		ps.log.Warn("cannot load the saved pins; instances might lose their pins when their containers restart", "component", "agent", "err", err)
+		ps.log.Warn("cannot load the saved pins; instances might lose their pins when their containers restart", "component", "agent",
+			"err", err)
 	}
 }
 
@@ -266,6 +284,7 @@ func (ps *pinStore) forget(in *state.Instance) error {
 	if err != nil {
 		return err
 	}
+
 	n := len(pins)
 	pins = slices.DeleteFunc(pins, func(p pin) bool { return isPinOf(&p, in) || wasPinOf(&p, in) })
 	if len(pins) == n {
@@ -282,11 +301,13 @@ func (ps *pinStore) recordDone(in *state.Instance, nodes numa.CPUSet) error {
 	}
 	if i := slices.IndexFunc(pins, func(p pin) bool { return isPinOf(&p, in) }); i >= 0 {
 		pins[i].setGoal(numa.CPUSet{})
-		pins[i].On, pins[i].Widened = nodes.List(), nil
+		pins[i].On = nodes.List()
+		pins[i].Widened = nil
 		if err := ps.save(pins); err != nil {
 			return err
 		}
 	}
+
 	ps.assignments.setWidening(in.Cgroup.ID, nil)
 	ps.assignments.setGoal(in.Cgroup.ID, numa.CPUSet{})
 	return nil
@@ -298,6 +319,7 @@ func (ps *pinStore) recordWidening(in *state.Instance, w *widening) error {
 	if err != nil {
 		return err
 	}
+
 	pins[i].Widened = w
 	if w != nil {
 		pins[i].On = w.Nodes
@@ -306,6 +328,7 @@ func (ps *pinStore) recordWidening(in *state.Instance, w *widening) error {
 	if err := ps.save(pins); err != nil {
 		return err
 	}
+
 	ps.assignments.setWidening(in.Cgroup.ID, w)
 	ps.assignments.setGoal(in.Cgroup.ID, pins[i].goal())
 	return nil
@@ -332,14 +355,19 @@ func (ps *pinStore) recordCores(in *state.Instance, c coreAllocation) error {
 		ps.assignments.setCores(in.Cgroup.ID, c)
 		return nil
 	}
+
 	pins, i, err := ps.pinsWith(in)
 	if err != nil {
 		return err
 	}
-	pins[i].Cores, pins[i].Own, pins[i].Divided = c.requested, c.cpus.List(), c.divided
+
+	pins[i].Cores = c.requested
+	pins[i].Own = c.cpus.List()
+	pins[i].Divided = c.divided
 	if err := ps.save(pins); err != nil {
 		return err
 	}
+
 	ps.assignments.setCores(in.Cgroup.ID, c)
 	return nil
 }
@@ -367,7 +395,8 @@ func (ps *pinStore) recordInitial(in *state.InstanceStatus) {
 	tx := ps.writer.Lock()
 	defer tx.Unlock()
 	if err := ps.recordInitialLocked(&in.Instance); err != nil {
-		ps.log.Warn("cannot save the container's initial placement; uninstall will not restore it", "component", "cri", "instance", in.ID, "err", err)
+		ps.log.Warn("cannot save the container's initial placement; uninstall will not restore it", "component", "cri", "instance", in.ID,
+			"err", err)
 		ps.runtime.Noted(c)
 	}
 }
@@ -379,10 +408,12 @@ func (ps *pinStore) recordInitialLocked(in *state.Instance) error {
 	if !ps.runtime.Born(c) {
 		return nil
 	}
+
 	g, err := ps.host.Open(in)
 	if err != nil {
 		return err
 	}
+
 	back, err := g.PlanPin("", "")
 	if err != nil {
 		return err
@@ -390,6 +421,7 @@ func (ps *pinStore) recordInitialLocked(in *state.Instance) error {
 	if err := ps.recordLists(in, back); err != nil {
 		return err
 	}
+
 	ps.runtime.Noted(c)
 	return nil
 }
@@ -404,14 +436,17 @@ func (ps *pinStore) recordOffline(in *state.Instance) error {
 	if err != nil || i < 0 {
 		return err
 	}
+
 	g, err := ps.host.Open(in)
 	if err != nil {
 		return err
 	}
+
 	above, err := parentCPUs(g)
 	if err != nil {
 		return err
 	}
+
 	for j := range pins[i].Files {
 		f := &pins[i].Files[j]
 		now, err := f.read()
@@ -430,6 +465,7 @@ func (ps *pinStore) previousPin(in *state.Instance) (on numa.CPUSet, byHand bool
 	if err != nil { // saving the next pin reports this error
 		return on, false, cores
 	}
+
 	for _, p := range pins {
 		switch {
 		case isPinOf(&p, in):
@@ -463,7 +499,9 @@ func (ps *pinStore) wrote(in *state.Instance, file string) bool {
 }
 
 // write applies cpuset changes. It keeps a pod's CPUs within the kubelet's shared pool.
-func (ps *pinStore) write(ctx context.Context, tx *writer.Tx, in *state.InstanceStatus, files []change.FileChange, dryRun bool) (*writer.Outcome, error) {
+func (ps *pinStore) write(
+	ctx context.Context, tx *writer.Tx, in *state.InstanceStatus, files []change.FileChange, dryRun bool,
+) (*writer.Outcome, error) {
 	if err := ps.kubelet.RestrictToSharedPool(&in.Instance, files); err != nil {
 		return nil, kubelet.RejectPin(&in.Instance, err)
 	}

@@ -19,7 +19,8 @@ import (
 func (f *fixture) pinned(t *testing.T, a *testAgent, in *state.Instance) (cpus, mems string) {
 	t.Helper()
 	dir := filepath.Join(f.Root, "cgroup", in.Cgroup.Path)
-	cpus, mems = filepath.Join(dir, "cpuset.cpus"), filepath.Join(dir, "cpuset.mems")
+	cpus = filepath.Join(dir, "cpuset.cpus")
+	mems = filepath.Join(dir, "cpuset.mems")
 	fakenode.Write(t, cpus, "0-3\n")
 	fakenode.Write(t, mems, "0-1\n")
 	tx := a.writer.Lock()
@@ -56,10 +57,12 @@ func TestAPinnedAgainCgroupKeepsWhatWasBeforeTheFirstPin(t *testing.T) {
 		return pins[0].Files[0]
 	}
 	require.NoError(t, a.pins.record(in, again, false))
-	require.Equal(t, pinFile{Path: cpus, CgroupID: in.Cgroup.ID, Old: "0-3", New: "0-1", Prior: "2-3"}, file(), "the first pin may still be there")
+	require.Equal(t, pinFile{Path: cpus, CgroupID: in.Cgroup.ID, Old: "0-3", New: "0-1", Prior: "2-3"}, file(),
+		"the first pin may still be there")
 	fakenode.Write(t, cpus, "1-3\n")
 	require.NoError(t, a.pins.record(in, again, false))
-	require.Equal(t, pinFile{Path: cpus, CgroupID: in.Cgroup.ID, Old: "1-3", New: "0-1"}, file(), "somebody else's list is now what was before")
+	require.Equal(t, pinFile{Path: cpus, CgroupID: in.Cgroup.ID, Old: "1-3", New: "0-1"}, file(),
+		"somebody else's list is now what was before")
 	require.NoError(t, a.pins.forget(in))
 	pins, err := readPins(a.cfg.StateDir)
 	require.NoError(t, err)
@@ -107,6 +110,7 @@ func TestCreationTimePinIsReverted(t *testing.T) {
 	for file, list := range map[string]string{"cpuset.cpus": "2-3\n", "cpuset.mems": "1-1\n"} {
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup/db/orders", file), list)
 	}
+
 	g, err := a.host.Open(in)
 	require.NoError(t, err)
 	back, err := g.PlanPin("", "")
@@ -114,6 +118,7 @@ func TestCreationTimePinIsReverted(t *testing.T) {
 	for range 2 { // it is on record once
 		require.NoError(t, a.pins.recordLists(in, back))
 	}
+
 	p, err := a.pins.find(in)
 	require.NoError(t, err)
 	require.Len(t, p.Files, 2)

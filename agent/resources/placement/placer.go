@@ -86,6 +86,7 @@ func (pl *placer) place(ctx context.Context, ref, policy string, node *int, o Op
 			pl.migrations.interrupt(ctx, &in.Instance)
 		}
 	}
+
 	p, err := pl.beginPin(ctx, ref, policy, node, o)
 	if err != nil || p.migration == nil {
 		if err == nil && !o.DryRun {
@@ -106,7 +107,9 @@ func (pl *placer) Rebalance(ctx context.Context, ref string, node int, o Options
 	if err != nil || p.migration == nil {
 		return p.out, err
 	}
-	pl.log.Info("moving instance to rebalance its node pool", "component", "agent", "instance", p.in.ID, "node", node, "node_pool", pl.policy.Rules().From)
+
+	pl.log.Info("moving instance to rebalance its node pool", "component", "agent", "instance", p.in.ID, "node", node, "node_pool",
+		pl.policy.Rules().From)
 	go func() {
 		defer pl.migrations.finish(&p.in.Instance, p.migration)
 		_, err := pl.finishPin(context.Background(), &p)
@@ -131,10 +134,12 @@ func (pl *placer) finishPin(ctx context.Context, p *pinning) (*writer.Outcome, e
 	if errors.Is(err, pages.ErrFull) && p.migration.ctx.Err() == nil {
 		return nil, pl.rollBack(p, err)
 	}
+
 	out, err := pl.endPin(*p, left, err)
 	if err != nil {
 		return nil, pl.leaveCPUsNearMemory(p, err)
 	}
+
 	pl.syncRuntime(ctx, p.in)
 	if err := pl.migrator.sweep(p, out); err != nil {
 		return nil, err
@@ -221,7 +226,8 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 		return p, err
 	}
 	wants := *in // copy, because the snapshot is shared
-	in, p.in = &wants, &wants
+	in = &wants
+	p.in = &wants
 
 	p.group, err = pl.host.Open(&in.Instance)
 	if err != nil {
@@ -283,7 +289,8 @@ func (pl *placer) beginPin(ctx context.Context, ref, policy string, node *int, o
 	if err != nil {
 		return p, fmt.Errorf("read cgroup of %q: %w", in.ID, err)
 	}
-	p.previousMems, p.stray = now.MemoryNodes, bytesOutside(where.Mems, now)
+	p.previousMems = now.MemoryNodes
+	p.stray = bytesOutside(where.Mems, now)
 	// The ledger releases dedicated cores when the pin starts, so the instance cannot stay on them.
 	if own := pl.assignments.coresOf(in.Cgroup.ID).cpus; own.Len() == 0 || !host.SameList(own.String(), now.CPUs) {
 		p.deferCPUs()
@@ -330,6 +337,7 @@ func (pl *placer) unpin(ctx context.Context, tx *writer.Tx, p *pinning, dryRun b
 	if saved, err := pl.pins.find(&p.in.Instance); err == nil { // there is no record if the agent never pinned it
 		files = append(files, saved.restoreMemoryMigrate()...)
 	}
+
 	out, err := pl.pins.write(ctx, tx, p.in, files, dryRun)
 	if err != nil || dryRun {
 		return out, err
@@ -339,6 +347,7 @@ func (pl *placer) unpin(ctx context.Context, tx *writer.Tx, p *pinning, dryRun b
 	if m := pl.migrations.of(p.in.Cgroup.ID); m != nil {
 		m.stop(errUnpinned)
 	}
+
 	if err := pl.pins.forget(&p.in.Instance); err != nil {
 		pl.log.Warn("cannot delete the record of a removed pin", "component", "agent", "instance", p.in.ID, "err", err)
 	}
@@ -400,10 +409,12 @@ func (pl *placer) endPin(p pinning, left int64, err error) (*writer.Outcome, err
 	case err == nil && left > maxSyncBytes:
 		err = errInUse
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("pin %q: %dMi of its memory has not migrated to %s, so it can still use its previous nodes; the agent will retry: %w",
 			p.in.ID, left>>20, to, err)
 	}
+
 	out, err := pl.pins.write(context.Background(), tx, p.in, p.narrow, false)
 	if err != nil {
 		return nil, err
@@ -411,7 +422,9 @@ func (pl *placer) endPin(p pinning, left int64, err error) (*writer.Outcome, err
 	if err := pl.pins.recordDone(&p.in.Instance, p.migration.nodes); err != nil {
 		pl.log.Warn("cannot record the pin as complete", "component", "agent", "instance", p.in.ID, "err", err)
 	}
-	out.Changes, out.Reasons = append(p.out.Changes, out.Changes...), p.out.Reasons
+
+	out.Changes = append(p.out.Changes, out.Changes...)
+	out.Reasons = p.out.Reasons
 	return out, nil
 }
 

@@ -65,7 +65,8 @@ func TestAPinIsRefusedWhoseMemoryWouldFillTheNode(t *testing.T) {
 	a := f.agent(t)
 	a.capabilities = []state.Capability{{Name: "pin", OK: true}}
 	free := func(mib int) {
-		fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node1/meminfo"), fmt.Sprintf("Node 1 MemTotal: 4194304 kB\nNode 1 MemFree: %d kB\n", mib<<10))
+		fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node1/meminfo"),
+			fmt.Sprintf("Node 1 MemTotal: 4194304 kB\nNode 1 MemFree: %d kB\n", mib<<10))
 		a.tick(t.Context())
 	}
 	for _, dryRun := range []bool{true, false} {
@@ -76,6 +77,7 @@ func TestAPinIsRefusedWhoseMemoryWouldFillTheNode(t *testing.T) {
 		require.ErrorContains(t, err, "only 50Mi would remain free on node 1")
 		require.Equal(t, before, f.Content(t))
 	}
+
 	free(550)
 	_, err := a.placer.beginPin(t.Context(), "orders", "", new(1), Options{DryRun: true})
 	require.NoError(t, err)
@@ -102,7 +104,8 @@ func TestHugePagesTakeRoomUnlessTheyAreFreeThere(t *testing.T) {
 	require.NoError(t, pin(115), "the kernel makes 470 MiB of them, and 200 MiB of other memory come, too")
 	err := pin(100)
 	require.ErrorIs(t, err, reject.ErrRefused)
-	require.ErrorContains(t, err, "node 1 would need 500Mi of huge pages in addition to its free ones: only 100Mi would remain free on node 1")
+	require.ErrorContains(t, err,
+		"node 1 would need 500Mi of huge pages in addition to its free ones: only 100Mi would remain free on node 1")
 }
 
 func TestANodeWithoutRoomForHugePagesIsNotChosen(t *testing.T) {
@@ -112,6 +115,7 @@ func TestANodeWithoutRoomForHugePagesIsNotChosen(t *testing.T) {
 		fakenode.Write(t, filepath.Join(f.Root, fmt.Sprintf("sys/devices/system/node/node%d/meminfo", node)),
 			fmt.Sprintf("Node %d MemTotal: 4194304 kB\nNode %d MemFree: %d kB\n", node, node, free<<10))
 	}
+
 	a := f.agent(t)
 	in, err := a.Snapshot().Find("orders")
 	require.NoError(t, err)
@@ -132,14 +136,17 @@ func TestAPinThatGoesOnCanBeRolledBack(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
 	dir := filepath.Join(f.Root, "cgroup", in.ID)
-	cpus, mems := filepath.Join(dir, "cpuset.cpus"), filepath.Join(dir, "cpuset.mems")
+	cpus := filepath.Join(dir, "cpuset.cpus")
+	mems := filepath.Join(dir, "cpuset.mems")
 	a := f.agent(t)
 	a.capabilities = []state.Capability{{Name: "pin", OK: true}}
 	// It was pinned to node 0, and then to node 1, which an agent did not finish.
 	pinTo := func(cpuList, node string) {
 		tx := a.writer.Lock()
 		defer tx.Unlock()
-		require.NoError(t, a.pins.record(in, []change.FileChange{{Path: cpus, CgroupID: in.Cgroup.ID, New: cpuList}, {Path: mems, CgroupID: in.Cgroup.ID, New: node}}, false))
+		require.NoError(t, a.pins.record(in, []change.FileChange{
+			{Path: cpus, CgroupID: in.Cgroup.ID, New: cpuList}, {Path: mems, CgroupID: in.Cgroup.ID, New: node},
+		}, false))
 	}
 	k := &fakeCpuset{t: t, dir: dir}
 	pinTo("0-1", "0")
@@ -159,6 +166,7 @@ func TestAPinThatGoesOnCanBeRolledBack(t *testing.T) {
 		require.True(t, unfinished)
 		a.migrations.finish(in, p.migration)
 	}
+
 	p, err := a.placer.beginPin(t.Context(), "orders", "", new(1), Options{})
 	require.NoError(t, err)
 	defer a.migrations.finish(in, p.migration)
@@ -215,7 +223,8 @@ func TestRemainingPagesGetAnotherPass(t *testing.T) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
 	lies := func(left int) {
-		fakenode.Write(t, filepath.Join(f.Root, "cgroup/db/orders/memory.numa_stat"), fmt.Sprintf("anon N0=%d N1=%d\nshmem N0=0 N1=0\n", left, 100<<30))
+		fakenode.Write(t, filepath.Join(f.Root, "cgroup/db/orders/memory.numa_stat"),
+			fmt.Sprintf("anon N0=%d N1=%d\nshmem N0=0 N1=0\n", left, 100<<30))
 	}
 	lies(100 << 20)
 	a := f.agent(t)
@@ -238,7 +247,10 @@ func TestRemainingPagesGetAnotherPass(t *testing.T) {
 }
 
 func TestInvalidPlacementIsRejected(t *testing.T) {
-	const node1, orders = "sys/devices/system/node/node1", "cgroup/db/orders"
+	const (
+		node1  = "sys/devices/system/node/node1"
+		orders = "cgroup/db/orders"
+	)
 	for name, row := range map[string]struct {
 		change func(*testing.T, string)
 		node   *int
@@ -276,6 +288,7 @@ func TestInvalidPlacementIsRejected(t *testing.T) {
 				require.ErrorIs(t, err, reject.ErrRefused)
 				require.ErrorContains(t, err, row.says)
 			}
+
 			require.Equal(t, before, f.Content(t))
 			require.Nil(t, a.migrations.of(in.Cgroup.ID))
 			require.NoFileExists(t, filepath.Join(a.cfg.StateDir, PinsFile))

@@ -40,10 +40,12 @@ func (pn *planner) Plan(snap *state.Snapshot) ([]*agentpb.PlannedMove, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read topology: %w", err)
 	}
+
 	kubelet, err := pn.kubelet.Assignments()
 	if err != nil {
 		return nil, reject.Refused(err)
 	}
+
 	placed := pn.scheduler.placed(snap)
 	updateThresholds := pn.thresholdUpdater(snap, t, placed)
 	t = kubelet.Available(t, true)
@@ -54,16 +56,19 @@ func (pn *planner) Plan(snap *state.Snapshot) ([]*agentpb.PlannedMove, error) {
 		if err = updateThresholds(); err != nil {
 			break
 		}
+
 		next := numa.Plan(t, placed, budget)
 		if len(next) == 0 {
 			return moves, nil
 		}
+
 		m := next[0]
 		budget.Moved[m.ID] = 0
 		w := &placed[slices.IndexFunc(placed, func(w numa.Workload) bool { return w.ID == m.ID })]
 		if hasClusterMember(placed, w, m.To) {
 			continue
 		}
+
 		moves = append(moves, pn.planned(snap, m.ID, m.From, m.To, m.Gain))
 		w.Nodes = numa.NewCPUSet(m.To)
 		if w.Cores != numa.SharedCores {
@@ -80,7 +85,8 @@ func (pn *planner) thresholdUpdater(snap *state.Snapshot, t *numa.Topology, plac
 	if pn.policy.Rules().Class == "" {
 		return func() error { return nil }
 	}
-	now, at := pn.capacity.Current(snap), map[string]*state.InstanceStatus{}
+	now := pn.capacity.Current(snap)
+	at := map[string]*state.InstanceStatus{}
 	for i := range now {
 		at[now[i].ID] = &now[i]
 	}
@@ -88,7 +94,8 @@ func (pn *planner) thresholdUpdater(snap *state.Snapshot, t *numa.Topology, plac
 		for i := range placed {
 			w := &placed[i]
 			r := &at[w.ID].Resources
-			r.CPUs, r.MemoryNodes = host.CPUsOf(t, w.Nodes).String(), w.Nodes.String()
+			r.CPUs = host.CPUsOf(t, w.Nodes).String()
+			r.MemoryNodes = w.Nodes.String()
 		}
 		p, err := pn.capacity.Pool(snap.Nodes, now)
 		if err != nil {
@@ -108,7 +115,9 @@ func (pn *planner) thresholdUpdater(snap *state.Snapshot, t *numa.Topology, plac
 
 // immovable completes the workloads for planning, and returns the instances that must not move: those
 // that cannot be pinned or are migrating. The result marks them as just moved, so numa.Plan skips them.
-func (pn *planner) immovable(snap *state.Snapshot, placed []numa.Workload, t *numa.Topology, kubelet kubelet.Assignments) map[string]time.Duration {
+func (pn *planner) immovable(
+	snap *state.Snapshot, placed []numa.Workload, t *numa.Topology, kubelet kubelet.Assignments,
+) map[string]time.Duration {
 	stay := map[string]time.Duration{}
 	for i := range placed {
 		w := &placed[i]
@@ -116,7 +125,9 @@ func (pn *planner) immovable(snap *state.Snapshot, placed []numa.Workload, t *nu
 		if err != nil {
 			continue // not expected: the ID comes from this snapshot
 		}
-		w.Apart, w.Near = host.Declared(in).NUMA == state.NUMASpread, t.Near(in.DataDevice.String())
+
+		w.Apart = host.Declared(in).NUMA == state.NUMASpread
+		w.Near = t.Near(in.DataDevice.String())
 		huge, errHuge := pn.migrator.hugePagesOf(&in.Instance)
 		w.HugePages = huge
 		own, err := pn.kubelet.HasExclusive(kubelet, &in.Instance)
@@ -140,16 +151,20 @@ func hasClusterMember(placed []numa.Workload, w *numa.Workload, node int) bool {
 
 // thresholdMoves returns the moves that the capacity thresholds require. It applies them to placed, and marks
 // the instances as moved.
-func (pn *planner) thresholdMoves(snap *state.Snapshot, placed []numa.Workload, moved map[string]time.Duration, updateThresholds func() error) ([]*agentpb.PlannedMove, error) {
+func (pn *planner) thresholdMoves(
+	snap *state.Snapshot, placed []numa.Workload, moved map[string]time.Duration, updateThresholds func() error,
+) ([]*agentpb.PlannedMove, error) {
 	var moves []*agentpb.PlannedMove
 	if snap.Pool == nil {
 		return nil, nil
 	}
+
 	for _, m := range snap.Pool.Moves {
 		i := slices.IndexFunc(placed, func(w numa.Workload) bool { return w.ID == m.Instance })
 		if i < 0 || !placed[i].Nodes.Equal(numa.NewCPUSet(m.From)) {
 			continue // the instance has moved since the snapshot
 		}
+
 		w := &placed[i]
 		if _, stays := moved[w.ID]; stays {
 			continue
@@ -160,13 +175,18 @@ func (pn *planner) thresholdMoves(snap *state.Snapshot, placed []numa.Workload, 
 		if w.Blue[m.To] > 1 {
 			continue // an earlier move has used that capacity
 		}
+
 		pb := pn.planned(snap, w.ID, w.Nodes, m.To, m.Gain)
 		if snap.Pool.Rebalance {
-			pb.NodePool, pb.NotNow = snap.Pool.NodePool, cmp.Or(pb.NotNow, m.NotNow)
+			pb.NodePool = snap.Pool.NodePool
+			pb.NotNow = cmp.Or(pb.NotNow, m.NotNow)
 			pb.Now = pb.NotNow == ""
 		}
+
 		moves = append(moves, pb)
-		w.Nodes, w.Cores, w.CPUs = numa.NewCPUSet(m.To), numa.SharedCores, numa.CPUSet{}
+		w.Nodes = numa.NewCPUSet(m.To)
+		w.Cores = numa.SharedCores
+		w.CPUs = numa.CPUSet{}
 		moved[w.ID] = 0
 	}
 	return moves, nil
@@ -176,7 +196,9 @@ func (pn *planner) planned(snap *state.Snapshot, id string, from numa.CPUSet, to
 	m := &agentpb.PlannedMove{Instance: id, From: from.String(), To: int32(to), Gain: gain}
 	if in, err := snap.Find(id); err == nil {
 		e := pn.estimator.measure(context.Background(), snap.Nodes, &in.Instance).moveTo([]int{to})
-		m.Bytes, m.Takes, m.NotNow = e.bytes, durationpb.New(e.takes), units.OneLine(e.check())
+		m.Bytes = e.bytes
+		m.Takes = durationpb.New(e.takes)
+		m.NotNow = units.OneLine(e.check())
 	}
 	if quiet, ok := pn.profiles.Book().QuietFrom(id, snap.Time); ok {
 		m.QuietFrom = timestamppb.New(quiet)

@@ -51,13 +51,16 @@ func TestPlannedMovesAreAcceptedByPin(t *testing.T) {
 func TestPlanSkipsUnpinnableInstances(t *testing.T) {
 	for why, change := range map[string]func(f *fixture, a *testAgent){
 		"others have the memory of node 1": func(f *fixture, _ *testAgent) {
-			fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node1/meminfo"), "Node 1 MemTotal: 4194304 kB\nNode 1 MemFree: 500000 kB\n")
+			fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node1/meminfo"),
+				"Node 1 MemTotal: 4194304 kB\nNode 1 MemFree: 500000 kB\n")
 		},
 		"the kubelet has placed both": func(f *fixture, _ *testAgent) {
 			for i := range f.Result.Instances {
-				f.Result.Instances[i].Source, f.Result.Instances[i].PodUID = "kubernetes", "u1"
+				f.Result.Instances[i].Source = "kubernetes"
+				f.Result.Instances[i].PodUID = "u1"
 			}
-			fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.MemoryManagerState), `{"policyName":"Static","entries":{"u1":{"db":[{"numaAffinity":[0],"type":"memory","size":1}]}},"checksum":4}`)
+			fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.MemoryManagerState),
+				`{"policyName":"Static","entries":{"u1":{"db":[{"numaAffinity":[0],"type":"memory","size":1}]}},"checksum":4}`)
 		},
 		"their memory is on its way": func(f *fixture, a *testAgent) {
 			for _, in := range f.Result.Instances {

@@ -72,6 +72,7 @@ func reserveHugePages(t testing.TB, perNode int) (used func(node int) int) {
 	for node := range 2 {
 		require.NoError(t, os.WriteFile(file(node, "nr"), []byte(strconv.Itoa(perNode)), 0))
 	}
+
 	t.Cleanup(func() { require.NoError(t, os.WriteFile("/proc/sys/vm/nr_hugepages", []byte("0"), 0)) })
 	return func(node int) int {
 		var all, free int
@@ -83,7 +84,11 @@ func reserveHugePages(t testing.TB, perNode int) (used func(node int) int) {
 }
 
 func TestPostgresOnHugePagesIsPinnedUnderLoad(t *testing.T) {
-	const buffersMiB, usedMiB, clients = 96, 48, 4
+	const (
+		buffersMiB = 96
+		usedMiB    = 48
+		clients    = 4
+	)
 	used := reserveHugePages(t, 64)
 	s, in := postgres(t, buffersMiB, usedMiB, "on")
 	require.GreaterOrEqual(t, used(0), usedMiB/2)
@@ -104,6 +109,7 @@ func TestPostgresOnHugePagesIsPinnedUnderLoad(t *testing.T) {
 			results <- r
 		}()
 	}
+
 	a := pinnerOf(t, pinConfig(t), in)
 	for _, node := range []int{1, 0} {
 		a.tick(t.Context())
@@ -115,6 +121,7 @@ func TestPostgresOnHugePagesIsPinnedUnderLoad(t *testing.T) {
 		require.GreaterOrEqual(t, used(node), usedMiB/2)
 		require.Less(t, used(node), buffersMiB/2, "the agent allocates no untouched page")
 	}
+
 	stop()
 	commits := 0
 	for range clients {
@@ -130,17 +137,23 @@ func TestPostgresOnHugePagesIsPinnedUnderLoad(t *testing.T) {
 func BenchmarkEstimate(b *testing.B) {
 	for _, hugePages := range []string{"off", "on"} {
 		b.Run("huge_pages="+hugePages, func(b *testing.B) {
-			const mib, goal = 128, 2
+			const (
+				mib  = 128
+				goal = 2
+			)
 			if hugePages == "on" {
 				reserveHugePages(b, 96)
 			}
+
 			s, in := postgres(b, mib, mib, hugePages)
 			connected := 0
 			for i, backends := range []int{10, 150} {
 				for ; connected < backends; connected++ {
 					connect(b, s)
 				}
-				a, node := pinnerOf(b, pinConfig(b), in), 1-i
+
+				a := pinnerOf(b, pinConfig(b), in)
+				node := 1 - i
 				e := a.placer.estimator.measure(b.Context(), a.Snapshot().Nodes, &in).moveTo([]int{node})
 				began := time.Now()
 				out, err := a.Place(b.Context(), "ledger", "", &node, Options{})

@@ -39,15 +39,19 @@ func (rb *rebalancer) checkMove(snap *state.Snapshot, in *state.InstanceStatus, 
 	if why := rb.whyNotNow(snap.Instances, in, now, rb.faults.ActiveOn); why != "" {
 		return nil, reject.Refused(fmt.Errorf("cannot move %q to node %d now: %s", in.ID, node, why))
 	}
+
 	p, err := rb.capacity.Pool(snap.Nodes, rb.capacity.Current(snap))
 	if err != nil {
 		return nil, fmt.Errorf("move %q: compute the node's pool usage: %w", in.ID, err)
 	}
+
 	moves := p.State().Moves
 	i := slices.IndexFunc(moves, func(m state.PoolMove) bool { return m.Instance == in.ID && m.To == node })
 	if i < 0 {
-		return nil, reject.Refused(fmt.Errorf("move %q to node %d: the move would no longer improve the balance of this machine", in.ID, node))
+		return nil, reject.Refused(fmt.Errorf("move %q to node %d: the move would no longer improve the balance of this machine",
+			in.ID, node))
 	}
+
 	last := rb.moves.last.Load()
 	return &moveRecord{
 		Instance: in.ID, Cgroup: in.Cgroup, From: moves[i].From, To: node, Began: now, Moving: true,
@@ -62,12 +66,14 @@ func (rb *rebalancer) conclude(by *migration, why error) {
 	if !rb.moves.last.Load().Moving {
 		return
 	}
+
 	tx := rb.writer.Lock()
 	defer tx.Unlock()
 	m := rb.moves.last.Load()
 	if !m.Moving || rb.migrations.of(m.Cgroup.ID) != by {
 		return
 	}
+
 	now, err := rb.host.Stat(&state.Instance{ID: m.Instance, Cgroup: m.Cgroup})
 	_, unfinished := rb.assignments.unfinished(m.Cgroup.ID)
 	switch {
@@ -94,10 +100,12 @@ func (rb *rebalancer) whyNotNow(all []state.InstanceStatus, in *state.InstanceSt
 	if in.PlacementErr != "" {
 		return in.PlacementErr
 	}
+
 	last := rb.moves.last.Load()
 	if why := last.cooldown(in.ID, now); why != "" {
 		return why
 	}
+
 	for i := range all {
 		o := &all[i]
 		if _, unfinished := rb.assignments.unfinished(o.Cgroup.ID); unfinished || rb.migrations.of(o.Cgroup.ID) != nil {
@@ -110,9 +118,12 @@ func (rb *rebalancer) whyNotNow(all []state.InstanceStatus, in *state.InstanceSt
 			return fmt.Sprintf("%q is being resized", o.ID)
 		}
 	}
+
 	if last.Moving || now.Sub(last.Began).Abs() < minMoveInterval {
-		return fmt.Sprintf("the last move on this node started at %s, and moves are at least one hour apart", last.Began.UTC().Format("15:04 UTC"))
+		return fmt.Sprintf("the last move on this node started at %s, and moves are at least one hour apart",
+			last.Began.UTC().Format("15:04 UTC"))
 	}
+
 	from, ok := rb.profiles.Book().QuietFrom(in.ID, now)
 	known := rb.profiles.Book().Known(in.ID)
 	switch {
@@ -140,9 +151,18 @@ func (rb *rebalancer) ReportMoves(next *state.Snapshot) {
 		m.QuietFrom, _ = rb.profiles.Book().QuietFrom(in.ID, next.Time)
 		m.NotNow = rb.whyNotNow(next.Instances, in, next.Time, faultsIn(next))
 	}
+
 	if last := rb.moves.last.Load(); !last.Began.IsZero() {
-		p.Last = &state.PoolMoved{Instance: last.Instance, From: last.From, To: last.To, Began: last.Began, Moving: last.Moving, Err: last.Err}
-		if in, err := next.Find(last.Instance); err == nil && in.LastMove != nil && in.LastMove.To == strconv.Itoa(last.To) && !in.LastMove.Began.Before(last.Began) {
+		p.Last = &state.PoolMoved{
+			Instance: last.Instance,
+			From:     last.From,
+			To:       last.To,
+			Began:    last.Began,
+			Moving:   last.Moving,
+			Err:      last.Err,
+		}
+		if in, err := next.Find(last.Instance); err == nil && in.LastMove != nil && in.LastMove.To == strconv.Itoa(last.To) &&
+			!in.LastMove.Began.Before(last.Began) {
 			p.Last.Clients = in.LastMove
 		}
 	}

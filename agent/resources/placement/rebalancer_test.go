@@ -23,10 +23,18 @@ func crowded(t *testing.T) (*fixture, *testAgent) {
 	t.Helper()
 	f := newFixture(t)
 	for _, name := range []string{"orders", "ledger"} {
-		f.AddInstance(t, "/db/"+name, name).Declared = &state.Declared{Namespace: "db", Pod: name, PodUID: name, Policy: "db/postgres", NUMA: state.NUMASingleNode, Role: state.RoleReplica}
+		f.AddInstance(t, "/db/"+name, name).Declared = &state.Declared{
+			Namespace: "db",
+			Pod:       name,
+			PodUID:    name,
+			Policy:    "db/postgres",
+			NUMA:      state.NUMASingleNode,
+			Role:      state.RoleReplica,
+		}
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup/db", name, "memory.max"), "2147483648\n")
 		f.Confine(t, name, 0)
 	}
+
 	a := f.agent(t)
 	require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d1", Lines: &pool.Rules{
 		Class: "standard", CPU: pool.Default().CPU, Memory: pool.Default().Memory, From: "core", Rebalance: true,
@@ -38,7 +46,8 @@ func crowded(t *testing.T) (*fixture, *testAgent) {
 // week lets all instances have worked hard for more than a week, but for the hours of the day
 // from one on.
 func week(a *testAgent, quiet, hours int) {
-	now, used := time.Now(), time.Duration(0)
+	now := time.Now()
+	used := time.Duration(0)
 	for m := 170 * 60; m >= 0; m-- {
 		at := now.Add(-time.Duration(m) * time.Minute)
 		if (at.UTC().Hour()-quiet+24)%24 >= hours {
@@ -96,7 +105,10 @@ func TestRebalancerSkipsUnmanagedInstances(t *testing.T) {
 		require.Contains(t, why(func() {}), "pinned manually")
 		require.Equal(t, "/db/ledger", a.Snapshot().Pool.Moves[0].Instance)
 
-		require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{Digest: "d2", Lines: &pool.Rules{Class: "standard", CPU: pool.Default().CPU, Memory: pool.Default().Memory, From: "core"}}, false))
+		require.NoError(t, a.SetPolicy(t.Context(), policy.Declarations{
+			Digest: "d2",
+			Lines:  &pool.Rules{Class: "standard", CPU: pool.Default().CPU, Memory: pool.Default().Memory, From: "core"},
+		}, false))
 		require.Contains(t, why(func() {}), "no NodePool enables rebalancing on this node")
 		a.Close()
 	})
@@ -106,11 +118,14 @@ func TestUnmovableInstanceDoesNotBlockOthers(t *testing.T) {
 	for why, change := range map[string]func(t *testing.T, f *fixture){
 		"node 1 lacks": func(t *testing.T, f *fixture) {
 			fakenode.Write(t, filepath.Join(f.Root, "cgroup/db/orders/memory.numa_stat"), "anon N0=419430400 N1=0\nshmem N0=0 N1=0\n")
-			fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node1/meminfo"), "Node 1 MemTotal: 4194304 kB\nNode 1 MemFree: 460800 kB\n")
+			fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node1/meminfo"),
+				"Node 1 MemTotal: 4194304 kB\nNode 1 MemFree: 460800 kB\n")
 		},
 		"the kubelet gave its pod CPUs": func(t *testing.T, f *fixture) {
-			f.Result.Instances[0].Source, f.Result.Instances[0].PodUID = "kubernetes", "orders"
-			fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.CPUManagerState), `{"policyName":"static","defaultCpuSet":"0,2-3","entries":{"orders":{"db":"1"}},"checksum":4}`)
+			f.Result.Instances[0].Source = "kubernetes"
+			f.Result.Instances[0].PodUID = "orders"
+			fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.CPUManagerState),
+				`{"policyName":"static","defaultCpuSet":"0,2-3","entries":{"orders":{"db":"1"}},"checksum":4}`)
 		},
 	} {
 		t.Run(why, func(t *testing.T) {
@@ -134,6 +149,7 @@ func TestUnmovableInstanceDoesNotBlockOthers(t *testing.T) {
 					require.ErrorContains(t, err, "moves are suspended until "+until)
 					pass(t, a, firstCooldown)
 				}
+
 				a.Close()
 				require.Contains(t, f.agent(t).moves.last.Load().cooldown("/db/orders", time.Now()), why)
 			})
@@ -217,8 +233,11 @@ func TestManualPinSurvivesAContainerRestart(t *testing.T) {
 	for _, path := range []string{"/pod1/first", "/pod1/second", "/pod2/first"} {
 		f.AddInstance(t, path, "server").ID = "db/orders/server"
 	}
+
 	a := f.agent(t)
-	first, second, other := &f.Result.Instances[0], &f.Result.Instances[1], &f.Result.Instances[2]
+	first := &f.Result.Instances[0]
+	second := &f.Result.Instances[1]
+	other := &f.Result.Instances[2]
 	tx := a.writer.Lock()
 	defer tx.Unlock()
 	files := func(in *state.Instance) []change.FileChange {

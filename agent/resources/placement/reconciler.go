@@ -76,13 +76,16 @@ func (rc *reconciler) Reconcile(ctx context.Context, snap *state.Snapshot) {
 			wanted[in.ID] = true
 			continue
 		}
+
 		if !rc.assignments.needsPlacement(snap.Nodes, in) {
 			wanted[in.ID] = rc.refreshManualPin(ctx, snap.Nodes, in)
 			continue
 		}
+
 		wanted[in.ID] = true
 		moved = rc.reconcileOne(ctx, snap, in) || moved
 	}
+
 	rc.checkLimits(ctx, snap)
 	rc.placer.publishPlaces(snap.Nodes, snap.Instances)
 	rc.tracker.forget(wanted)
@@ -108,6 +111,7 @@ func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in
 		rc.refreshCPUs(ctx, h, snap.Nodes, in, on)
 		return rc.finishMigration(ctx, h, in, on)
 	}
+
 	now := time.Now()
 	if now.Before(h.conflict.Until()) || now.Before(h.next) {
 		return false
@@ -123,10 +127,12 @@ func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in
 				rc.tracker.recordInPlace(h, on)
 				return false
 			}
+
 			// An instance that has outgrown its nodes is still on them. Do not count that as an
 			// overwrite.
 			on, ok := host.ConfinedTo(snap.Nodes, in, r)
-			if same := ok && on.Equal(h.nodes); !same && !rc.poolMayHaveChanged(h, in, r) && rc.tracker.rewritten(h, now, r, rc.watcher.Last(in.ID)) {
+			if same := ok &&
+				on.Equal(h.nodes); !same && !rc.poolMayHaveChanged(h, in, r) && rc.tracker.rewritten(h, now, r, rc.watcher.Last(in.ID)) {
 				rc.log.Error("placement suspended", "component", "agent", "instance", in.ID, "policy", h.policy, "err", h.err)
 				return h.begin(func() func() bool {
 					rc.placer.unrestrictMems(ctx, in)
@@ -135,6 +141,7 @@ func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in
 			}
 		}
 	}
+
 	to, err := rc.targetNodes(snap.Nodes, h, in)
 	if err != nil {
 		rc.tracker.recordFailure(h, err, now)
@@ -143,16 +150,19 @@ func (rc *reconciler) reconcileOne(ctx context.Context, snap *state.Snapshot, in
 	if !rc.assignments.needsPlacement(snap.Nodes, in) {
 		return false // it was pinned manually to a node that no longer exists
 	}
+
 	var node *int
 	// A MinimalNodes instance may have outgrown its nodes, so let its policy choose. The policy keeps
 	// the current nodes if they are large enough.
 	if to.Len() == 1 && host.Declared(in).NUMA != state.NUMAMinimalNodes {
 		node = new(to.First())
 	}
+
 	var previous *int
 	if node == nil {
 		previous = rc.pins.previousNode(in)
 	}
+
 	return h.begin(func() func() bool {
 		out, err := rc.pinner.enforce(ctx, in, cmp.Or(node, previous))
 		if previous != nil && errors.Is(err, reject.ErrRefused) && !errors.Is(err, errMovedBack) {
@@ -167,10 +177,12 @@ func (rc *reconciler) recordResult(ctx context.Context, h *tracked, in *state.In
 	if err != nil {
 		first := rc.tracker.recordFailure(h, err, time.Now())
 		if first && ctx.Err() == nil {
-			rc.log.Warn("instance is not placed as its policy requires", "component", "agent", "instance", in.ID, "policy", h.policy, "err", err)
+			rc.log.Warn("instance is not placed as its policy requires", "component", "agent", "instance", in.ID, "policy", h.policy,
+				"err", err)
 		}
 		return false
 	}
+
 	// Record the chosen nodes, because another process may already have overwritten the cpuset.
 	rc.pins.recordHome(in, out.nodes)
 	rc.tracker.placed(h, out.nodes)
@@ -185,6 +197,7 @@ func (rc *reconciler) finishMigration(ctx context.Context, h *tracked, in *state
 	if h.migrated || in.Cgroup.Shared != "" || time.Now().Before(h.next) {
 		return false
 	}
+
 	return h.begin(func() func() bool {
 		err := rc.migrator.migrateRemainder(in, on, func() error {
 			return rc.estimator.measure(ctx, rc.snapshots.Latest().Nodes, &in.Instance).moveTo(on.List()).check()
@@ -196,10 +209,12 @@ func (rc *reconciler) finishMigration(ctx context.Context, h *tracked, in *state
 		if err == nil {
 			err = rc.pins.recordMigrated(&in.Instance, on)
 		}
+
 		return func() bool {
 			rc.tracker.recordMigration(h, err == nil, time.Now())
 			if err != nil && ctx.Err() == nil {
-				rc.log.Warn("cannot migrate the memory of a placed instance", "component", "agent", "instance", in.ID, "node", on.String(), "err", err)
+				rc.log.Warn("cannot migrate the memory of a placed instance", "component", "agent", "instance", in.ID, "node", on.String(),
+					"err", err)
 			}
 			return false
 		}
@@ -223,6 +238,7 @@ func (rc *reconciler) targetNodes(nodes []state.Node, h *tracked, in *state.Inst
 			return begun, fmt.Errorf("cancel the pin to %s, which no longer exists: %w", host.DescribeNodes(begun), err)
 		}
 	}
+
 	if gone(h.nodes) {
 		return numa.CPUSet{}, nil
 	}
@@ -240,17 +256,20 @@ func (rc *reconciler) restorePins(ctx context.Context, snap *state.Snapshot) {
 		if rc.known[in.ID] == in.Cgroup.ID || in.Declared.Placed() && len(snap.Nodes) != 1 {
 			continue
 		}
+
 		on, byHand, cores := rc.pins.previousPin(&in.Instance)
 		if !byHand || on.Len() == 0 {
 			continue
 		}
+
 		err := rc.restorePin(ctx, snap, in, on)
 		if errors.Is(err, kubelet.ErrNoAnswer) {
 			delete(known, in.ID) // the next pass tries again
 			continue
 		}
 		if err != nil {
-			rc.assignments.setLost(in.Cgroup.ID, fmt.Sprintf("its manual pin to %s was lost when its container restarted; pin it again: %s", host.DescribeNodes(on), units.OneLine(err)))
+			rc.assignments.setLost(in.Cgroup.ID, fmt.Sprintf("its manual pin to %s was lost when its container restarted; pin it again: %s",
+				host.DescribeNodes(on), units.OneLine(err)))
 			rc.log.Warn("manual pin was lost when the container restarted; pin the instance again",
 				"component", "agent", "instance", in.ID, "node", on.String(), "err", err)
 			continue
@@ -266,13 +285,17 @@ func (rc *reconciler) restorePin(ctx context.Context, snap *state.Snapshot, in *
 	if len(snap.Nodes) == 1 {
 		return rc.pins.recordRestart(&in.Instance, numa.NewCPUSet(snap.Nodes[0].ID))
 	}
+
 	memory := rc.estimator.measure(ctx, snap.Nodes, &in.Instance)
 	tx := rc.writer.Lock()
 	defer tx.Unlock()
-	policy, node := numa.SingleNode, new(on.First())
+	policy := numa.SingleNode
+	node := new(on.First())
 	if on.Len() > 1 {
-		policy, node = state.NUMAMinimalNodes, nil
+		policy = state.NUMAMinimalNodes
+		node = nil
 	}
+
 	// Skip the CPU check for the same node: the instance ran there before, and the pool may overcommit
 	// CPUs.
 	chosen, err := rc.scheduler.choose(snap, in, policy, node, on.Len() == 1)
@@ -282,18 +305,22 @@ func (rc *reconciler) restorePin(ctx context.Context, snap *state.Snapshot, in *
 	if err := memory.moveTo(chosen.Mems).check(); err != nil {
 		return err
 	}
+
 	g, err := rc.host.Open(&in.Instance)
 	if err != nil {
 		return err
 	}
+
 	now, err := rc.host.Stat(&in.Instance)
 	if err != nil {
 		return fmt.Errorf("read cgroup: %w", err)
 	}
+
 	to := numa.NewCPUSet(chosen.Mems...)
 	if err := rc.migrator.checkCapacity(g, to, min(bytesOutside(chosen.Mems, now), now.MemoryInUseBytes)); err != nil {
 		return err
 	}
+
 	rc.assignments.setGoal(in.Cgroup.ID, to)
 	return nil
 }
@@ -306,6 +333,7 @@ func (rc *reconciler) poolMayHaveChanged(h *tracked, in *state.InstanceStatus, r
 	if err != nil || !h.confined || !rc.kubelet.InPod(&in.Instance) || !host.SameList(r.MemoryNodes, h.nodes.String()) {
 		return false
 	}
+
 	m, err := rc.kubelet.Assignments()
 	if err != nil {
 		return true // the pin fails for the same reason, and its next attempt decides
@@ -313,9 +341,11 @@ func (rc *reconciler) poolMayHaveChanged(h *tracked, in *state.InstanceStatus, r
 	if !m.Static || m.Shared.Equal(h.shared) || has.Minus(m.Shared).Len() > 0 {
 		return false
 	}
+
 	rc.tracker.mu.Lock()
 	defer rc.tracker.mu.Unlock()
-	h.shared, h.confined = m.Shared, false
+	h.shared = m.Shared
+	h.confined = false
 	return true
 }
 
@@ -324,16 +354,19 @@ func (rc *reconciler) watchCpuset(h *tracked, in *state.InstanceStatus) {
 	if !rc.watcher.Enabled() || h.watched {
 		return
 	}
+
 	h.watched = true
 	err := func() error {
 		g, err := rc.host.Open(&in.Instance)
 		if err != nil {
 			return err
 		}
+
 		files, err := g.PlanPin("", "")
 		if err != nil {
 			return err
 		}
+
 		var paths []string
 		for _, f := range files {
 			paths = append(paths, f.Path)

@@ -44,13 +44,18 @@ func (k *fakeCpuset) place(_ context.Context, in *state.InstanceStatus, node *in
 	if node != nil {
 		n = *node
 	}
+
 	k.asked = append(k.asked, n)
 	if k.err != nil {
 		return result{}, k.err
 	}
+
 	n = max(n, 0)
 	k.set([]string{"0-1", "2-3"}[n], strconv.Itoa(n))
-	return result{&writer.Outcome{Instance: id, Resources: state.Resources{CPUs: []string{"0-1", "2-3"}[n], MemoryNodes: strconv.Itoa(n)}}, numa.NewCPUSet(n)}, nil
+	return result{
+		&writer.Outcome{Instance: id, Resources: state.Resources{CPUs: []string{"0-1", "2-3"}[n], MemoryNodes: strconv.Itoa(n)}},
+		numa.NewCPUSet(n),
+	}, nil
 }
 
 // heldInstance returns an agent with one declared instance, and its kernel.
@@ -159,7 +164,10 @@ func TestRejectedPlacementBacksOff(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-		require.Equal(t, []time.Duration{0, 10 * time.Second, 20 * time.Second, 40 * time.Second, 80 * time.Second, 160 * time.Second, 300 * time.Second, 300 * time.Second, 300 * time.Second}, waits)
+		require.Equal(t, []time.Duration{
+			0, 10 * time.Second, 20 * time.Second, 40 * time.Second, 80 * time.Second, 160 * time.Second, 300 * time.Second,
+			300 * time.Second, 300 * time.Second,
+		}, waits)
 
 		a.tracker.byInstance["/db/orders"].policy = "db/before"
 		turn(t, a)
@@ -181,6 +189,7 @@ func TestFailedMigrationBacksOff(t *testing.T) {
 			waits = append(waits, time.Until(a.tracker.byInstance["/db/orders"].next))
 			time.Sleep(waits[n])
 		}
+
 		require.Equal(t, 10*time.Second<<13, waits[13])
 		require.Equal(t, []time.Duration{writer.MaxSuspension, writer.MaxSuspension}, waits[14:])
 		require.Contains(t, turn(t, a).PlacementErr, "; next attempt at 2000-01-0")
@@ -238,7 +247,9 @@ func TestRepeatedOverwritesStopPlacement(t *testing.T) {
 		require.Empty(t, turn(t, a).PlacementErr, "it is tried again")
 
 		// The next ones last longer, until there was none for a day.
-		for _, pause := range []time.Duration{2 * time.Hour, 4 * time.Hour, 8 * time.Hour, 16 * time.Hour, writer.MaxSuspension, writer.MaxSuspension, 0} {
+		for _, pause := range []time.Duration{
+			2 * time.Hour, 4 * time.Hour, 8 * time.Hour, 16 * time.Hour, writer.MaxSuspension, writer.MaxSuspension, 0,
+		} {
 			if pause == 0 {
 				pause = writer.MinSuspension
 				time.Sleep(writer.MaxSuspension)
@@ -296,7 +307,8 @@ func TestPlacementFailureHasAReason(t *testing.T) {
 func TestAPolicySaysHowTheNodeIsChosen(t *testing.T) {
 	for wants, node := range map[string]int{state.NUMASingleNode: 0, state.NUMAPack: 0, state.NUMASpread: 1} {
 		f, a, _ := heldInstance(t, wants)
-		f.Result.Instances[0].Declared.Cluster, f.Result.Instances[0].Declared.Role = "orders", "primary"
+		f.Result.Instances[0].Declared.Cluster = "orders"
+		f.Result.Instances[0].Declared.Role = "primary"
 		other := f.AddInstance(t, "/db/orders-b", "orders-b")
 		other.Declared = f.Result.Instances[0].Declared
 		(&fakeCpuset{t: t, dir: filepath.Join(f.Root, "cgroup/db/orders-b")}).set("0-1", "0")
@@ -337,7 +349,8 @@ func TestNewInstanceDoesNotBlockRepinning(t *testing.T) {
 func TestTheLoopPlacesWithoutHoldingUpTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, k := heldInstance(t, state.NUMASingleNode)
-		begun, goOn := make(chan struct{}), make(chan struct{})
+		begun := make(chan struct{})
+		goOn := make(chan struct{})
 		a.place = func(ctx context.Context, in *state.InstanceStatus, node *int) (result, error) {
 
 			close(begun)
@@ -425,7 +438,8 @@ func TestAPinThatWasFinishedButNotNotedSoIsLeftAlone(t *testing.T) {
 	a := f.agent(t)
 	dir := filepath.Join(f.Root, "cgroup/db/orders")
 	tx := a.writer.Lock()
-	require.NoError(t, a.pins.record(in, []change.FileChange{{Path: filepath.Join(dir, "cpuset.mems"), CgroupID: in.Cgroup.ID, New: "1"}}, false))
+	require.NoError(t,
+		a.pins.record(in, []change.FileChange{{Path: filepath.Join(dir, "cpuset.mems"), CgroupID: in.Cgroup.ID, New: "1"}}, false))
 	require.NoError(t, a.noteUnfinished(in, new(1)))
 	tx.Unlock()
 	a.Close()
@@ -481,16 +495,21 @@ func TestADayBesideOtherWriters(t *testing.T) {
 		givenUp                              bool
 		anew                                 bool // the kubelet had no static policy when the agent began
 	}{
-		"kubelet to 1.21, static policy: every 10 s":        {oldKubelet: every(10 * time.Second), givenUp: true},
-		"kubelet from 1.22, static policy: as pods come":    {kubelet: every(2 * time.Hour)},
-		"kubelet that is given a static policy":             {kubelet: every(2 * time.Hour), anew: true},
-		"five pods with CPUs of their own in ten minutes":   {kubelet: every(2*time.Hour, 2*time.Minute, 2*time.Minute, 2*time.Minute, 2*time.Minute)},
+		"kubelet to 1.21, static policy: every 10 s":     {oldKubelet: every(10 * time.Second), givenUp: true},
+		"kubelet from 1.22, static policy: as pods come": {kubelet: every(2 * time.Hour)},
+		"kubelet that is given a static policy":          {kubelet: every(2 * time.Hour), anew: true},
+		"five pods with CPUs of their own in ten minutes": {
+			kubelet: every(2*time.Hour, 2*time.Minute, 2*time.Minute, 2*time.Minute, 2*time.Minute),
+		},
 		"systemd that reloads its units":                    {other: every(12 * time.Hour)},
 		"containerd, with each change of a pod's resources": {other: every(25 * time.Minute)},
 		"another agent, every minute":                       {other: every(time.Minute), givenUp: true},
 		"a container that is made again":                    {restarts: every(3 * time.Hour)},
-		"all at once": {oldKubelet: every(10 * time.Second), kubelet: every(2*time.Hour, 2*time.Minute), other: every(time.Minute, 25*time.Minute),
-			restarts: every(9 * time.Hour), givenUp: true},
+		"all at once": {oldKubelet: every(10 * time.Second),
+			kubelet:  every(2*time.Hour, 2*time.Minute),
+			other:    every(time.Minute, 25*time.Minute),
+			restarts: every(9 * time.Hour),
+			givenUp:  true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -500,15 +519,20 @@ func TestADayBesideOtherWriters(t *testing.T) {
 				shared := "0-3"
 				shares := func(n int) {
 					shared = []string{"0-3", "0-2", "0-1,3", "0,2-3", "0,3"}[n%5]
-					fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.CPUManagerState), fmt.Sprintf(`{"policyName":"static","defaultCpuSet":%q}`, shared))
+					fakenode.Write(t, filepath.Join(f.Root, "proc/1/root", fakenode.CPUManagerState),
+						fmt.Sprintf(`{"policyName":"static","defaultCpuSet":%q}`, shared))
 					fakenode.Write(t, filepath.Join(k.dir, "cpuset.cpus.effective"), shared+"\n")
 				}
 				if !row.anew {
 					shares(0)
 				}
+
 				require.Empty(t, turn(t, a).PlacementErr)
 				writers := []*otherWriter{
-					{pauses: row.oldKubelet, write: func(int) { fakenode.Write(t, filepath.Join(k.dir, "cpuset.cpus.effective"), shared+"\n") }},
+					{
+						pauses: row.oldKubelet,
+						write:  func(int) { fakenode.Write(t, filepath.Join(k.dir, "cpuset.cpus.effective"), shared+"\n") },
+					},
 					{pauses: row.kubelet, write: shares},
 					{pauses: row.other, write: func(int) { k.set("0-3", "0-1") }},
 					{pauses: row.restarts, write: func(int) { a.tracker.byInstance["/db/orders"].cgroupID++; k.set("0-3", "0-1") }},
@@ -526,6 +550,7 @@ func TestADayBesideOtherWriters(t *testing.T) {
 					// What happens while it is left alone changes nothing.
 					time.Sleep(min(time.Until(end), time.Until(a.tracker.byInstance["/db/orders"].conflict.Until())))
 				}
+
 				in := turn(t, a)
 				if row.givenUp {
 					require.Contains(t, in.PlacementErr, "so placement is suspended until")
@@ -534,6 +559,7 @@ func TestADayBesideOtherWriters(t *testing.T) {
 					require.Empty(t, in.PlacementErr)
 					require.Len(t, k.asked, 1+writes)
 				}
+
 				for _, node := range k.asked {
 					require.LessOrEqual(t, node, 0, "any node at first, then the one that it was")
 				}

@@ -63,6 +63,7 @@ func TestAContainerThatIsStartedAgainComesBackToItsNode(t *testing.T) {
 				_, err := a.Place(t.Context(), "orders", "", nil, Options{Everywhere: true})
 				require.NoError(t, err)
 			}
+
 			if tt.full {
 				f.SetFree(t, 1, 100)
 			}
@@ -75,10 +76,12 @@ func TestAContainerThatIsStartedAgainComesBackToItsNode(t *testing.T) {
 				_, err := a.Place(t.Context(), "ledger", "", new(0), Options{})
 				require.NoError(t, err)
 			}
+
 			if tt.nextAgent {
 				a.Close()
 				a = f.agent(t)
 			}
+
 			startAgain(t, f, a, tt.declared)
 			in := turn(t, a)
 			if tt.full && tt.declared == nil {
@@ -86,6 +89,7 @@ func TestAContainerThatIsStartedAgainComesBackToItsNode(t *testing.T) {
 			} else {
 				require.Empty(t, in.PlacementErr)
 			}
+
 			require.Equal(t, tt.mems, fakenode.Read(t, filepath.Join(f.Root, "cgroup/db/orders/cpuset.mems")))
 			turn(t, a)
 			require.Equal(t, tt.mems, fakenode.Read(t, filepath.Join(f.Root, "cgroup/db/orders/cpuset.mems")))
@@ -128,6 +132,7 @@ func TestAContainerThatIsStartedAgainGoesWhereItWasAskedToLast(t *testing.T) {
 			if first {
 				amend(t, a, func(p *pin) { p.On = nil })
 			}
+
 			startAgain(t, f, a, nil)
 			// Another record is written before it is seen again.
 			pins, _, err := a.pins.pinsWith(&state.Instance{ID: "/db/ledger"})

@@ -27,13 +27,16 @@ func (mg *migrator) migrateBack(p *pinning, before map[int]int64) (left int64, e
 	if err != nil {
 		return 0, fmt.Errorf("read its previous memory nodes: %w", err)
 	}
+
 	to := had.Minus(p.migration.nodes).List()
 	var errs []error
 	for _, full := range slices.Concat(p.migration.nodes.Minus(had).List(), p.migration.nodes.Intersect(had).List()) {
 		var stays int64
 		for i, node := range to {
 			rest := i == len(to)-1 && !had.Contains(full)
-			stays, err = mg.moveBack(p, full, node, func(now map[int]int64) bool { return !rest && shareOn(node, now) >= shareOn(node, before) })
+			stays, err = mg.moveBack(p, full, node, func(now map[int]int64) bool {
+				return !rest && shareOn(node, now) >= shareOn(node, before)
+			})
 			if err != nil {
 				errs = append(errs, fmt.Errorf("migrate its memory back to node %d: %w", node, err))
 			}
@@ -62,6 +65,7 @@ func (mg *migrator) moveBack(p *pinning, full, node int, enough func(now map[int
 			}
 			looked = time.Now()
 		}
+
 		c.Wait(ctx)
 		return nil
 	}}
@@ -70,8 +74,10 @@ func (mg *migrator) moveBack(p *pinning, full, node int, enough func(now map[int
 		if perr != nil {
 			return left, fmt.Errorf("list processes: %w", perr)
 		}
+
 		left, err = mover.Move(p.migration.ctx, pids)
-		mg.log.Info("memory migrated back", "component", "agent", "instance", p.in.ID, "node", node, "left", left, "err", units.OneLine(err))
+		mg.log.Info("memory migrated back", "component", "agent", "instance", p.in.ID, "node", node, "left", left, "err",
+			units.OneLine(err))
 		switch {
 		case errors.Is(err, errEnough), p.migration.ctx.Err() != nil:
 			return 0, nil
@@ -108,9 +114,11 @@ func (pl *placer) rollBack(p *pinning, why error) error {
 		err = errors.Join(err, pl.restoreMems(p, left))
 		pl.syncRuntime(context.Background(), p.in)
 	}
+
 	if errors.Is(err, cgroup.ErrGone) {
 		return pl.pinEnded(p, err)
 	}
+
 	err = reject.Refused(errors.Join(why, err))
 	if _, unfinished := pl.assignments.unfinished(p.in.Cgroup.ID); unfinished {
 		return err // the next attempt repeats the rollback
@@ -131,6 +139,7 @@ func (pl *placer) restoreCPUs(p *pinning) (before map[int]int64, err error) {
 	if err := context.Cause(p.migration.ctx); err != nil {
 		return nil, err
 	}
+
 	saved, err := pl.pins.find(&p.in.Instance)
 	if err != nil {
 		return nil, err
@@ -214,14 +223,17 @@ func (pl *placer) unrestrictMems(ctx context.Context, in *state.InstanceStatus) 
 		if tx.Closed() || !pl.pins.wrote(&in.Instance, "cpuset.mems") {
 			return false, nil
 		}
+
 		g, err := pl.host.Open(&in.Instance)
 		if err != nil {
 			return false, err
 		}
+
 		files, err := g.PlanPin("", "")
 		if err != nil {
 			return false, err
 		}
+
 		files = slices.DeleteFunc(files, func(c change.FileChange) bool { return filepath.Base(c.Path) != "cpuset.mems" })
 		out, err := pl.pins.write(ctx, tx, in, files, false)
 		return err == nil && len(out.Changes) > 0, err
@@ -229,7 +241,9 @@ func (pl *placer) unrestrictMems(ctx context.Context, in *state.InstanceStatus) 
 	if wrote {
 		pl.syncRuntime(ctx, in)
 	}
+
 	if err != nil && !errors.Is(err, cgroup.ErrGone) {
-		pl.log.Warn("placement is suspended, but the instance is still restricted to the memory of some NUMA nodes", "component", "agent", "instance", in.ID, "err", err)
+		pl.log.Warn("placement is suspended, but the instance is still restricted to the memory of some NUMA nodes", "component", "agent",
+			"instance", in.ID, "err", err)
 	}
 }

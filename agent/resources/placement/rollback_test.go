@@ -30,6 +30,7 @@ func TestAbandonedPlacementRestoresAllMemoryNodes(t *testing.T) {
 		require.Empty(t, turn(t, a).PlacementErr)
 		require.Equal(t, "0", fakenode.Read(t, filepath.Join(dir, "cpuset.mems")))
 	}
+
 	fakenode.Write(t, filepath.Join(dir, "cpuset.cpus"), "0-3\n")
 	fakenode.Write(t, filepath.Join(dir, "cpuset.cpus.effective"), "0-3\n")
 	left := turn(t, a)

@@ -40,6 +40,7 @@ func (pl *placer) publishPlaces(nodes []state.Node, instances []state.InstanceSt
 			all[c] = cri.Place{}
 			continue
 		}
+
 		p, ok := pl.currentCpuset(nodes, in, in.Resources)
 		if ok && p != pl.runtime.Now(c) {
 			// Read again: either the cpuset has changed, or the snapshot predates the last pin.
@@ -72,6 +73,7 @@ func (pl *placer) admitRestart(r cri.Restart) bool {
 	if err != nil || snap == nil || r.HugePages && hasHugePages(snap.Nodes) || pl.pins.hasPostponed(r.Container) {
 		return false
 	}
+
 	var others []numa.Workload
 	for i := range snap.Instances {
 		if in := &snap.Instances[i]; in.Placement != nil && containerOf(&in.Instance) != r.Container {
@@ -81,6 +83,7 @@ func (pl *placer) admitRestart(r cri.Restart) bool {
 	if checkLimit(snap.Nodes, others, &numa.Workload{Nodes: on, MemoryBytes: r.MemoryBytes}) != nil {
 		return false
 	}
+
 	memory, err := readNodeMemory(pl.host, snap.Nodes)
 	return err == nil && !memory.nearlyFull(on)
 }

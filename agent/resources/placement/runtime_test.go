@@ -20,7 +20,8 @@ func TestAResizeDuringAMoveTakesNoMemoryNodesAway(t *testing.T) {
 	f := newFixture(t)
 	id := "/db/" + strings.Repeat("a", 64)
 	in := f.AddInstance(t, id, "orders")
-	in.PodUID, in.Container = "u1", "db"
+	in.PodUID = "u1"
+	in.Container = "db"
 	in.Declared = &state.Declared{Namespace: "db", Pod: "orders", PodUID: "u1", Policy: "db/postgres", NUMA: state.NUMASingleNode}
 	f.Confine(t, filepath.Base(id), 0)
 	lies := func(text string) { fakenode.Write(t, filepath.Join(f.Root, "cgroup", id, "memory.numa_stat"), text) }
@@ -43,7 +44,8 @@ func TestAResizeDuringAMoveTakesNoMemoryNodesAway(t *testing.T) {
 
 func TestRuntimeIsUpdatedAfterAPin(t *testing.T) {
 	f, in := fourNodes(t, state.NUMAMinimalNodes)
-	in.PodUID, in.Container = "u1", "db"
+	in.PodUID = "u1"
+	in.Container = "db"
 	f.SetMemoryByNode(t, 100, 100, 100, 100)
 	a := f.agent(t)
 	r := f.StartRuntime(t, a.runtime)
@@ -79,7 +81,8 @@ func TestRuntimeIsAnsweredWhileTheAgentIsBusy(t *testing.T) {
 		defer l.Unlock()
 	}
 	require.Equal(t, "0-1 0", r.Resize(t))
-	reply, err := r.CreateContainer(t.Context(), &api.CreateContainerRequest{Pod: &api.PodSandbox{Uid: c.PodUID}, Container: &api.Container{Id: "c2", Name: c.Name}})
+	reply, err := r.CreateContainer(t.Context(),
+		&api.CreateContainerRequest{Pod: &api.PodSandbox{Uid: c.PodUID}, Container: &api.Container{Id: "c2", Name: c.Name}})
 	require.NoError(t, err)
 	require.Equal(t, "0-1", reply.GetAdjust().GetLinux().GetResources().GetCpu().GetCpus())
 }

@@ -23,7 +23,9 @@ type scheduler struct {
 
 // choose runs the placement policy against the current state of all instances. ignoreCPU skips the check of
 // CPU demand, because the pool's thresholds have admitted the instance and may overcommit CPUs.
-func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, policy string, node *int, ignoreCPU bool) (numa.Placement, error) {
+func (sc *scheduler) choose(
+	snap *state.Snapshot, in *state.InstanceStatus, policy string, node *int, ignoreCPU bool,
+) (numa.Placement, error) {
 	t, err := sc.cpus.availableTopology(&in.Instance)
 	if err != nil {
 		return numa.Placement{}, err
@@ -40,7 +42,8 @@ func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, poli
 	if fewest && in.Resources.MemoryLimitBytes == 0 {
 		return numa.Placement{}, reject.Refused(fmt.Errorf("%q has no memory limit, so the agent cannot determine how many NUMA nodes it needs: set a limit, or set numa: None in its policy", in.ID))
 	}
-	r.Cores, r.CPUs = numa.Cores(in.Cores), sc.assignments.coresOf(in.Cgroup.ID).cpus
+	r.Cores = numa.Cores(in.Cores)
+	r.CPUs = sc.assignments.coresOf(in.Cgroup.ID).cpus
 	if r.Cores != numa.SharedCores {
 		if why := sc.cpus.mustShare(snap, in); why != "" {
 			return numa.Placement{}, reject.Refused(fmt.Errorf("place %q on dedicated cores: %s", in.ID, why))
@@ -50,7 +53,10 @@ func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, poli
 	home := sc.assignments.reusableNodes(in, node, fewest)
 	if sc.cpus.partitionsSingleNode(snap, in) && (node == nil || *node == snap.Nodes[0].ID) {
 		// Skip the memory check: the memory is already on the only node.
-		home, r.MemoryBytes, r.InUse, r.HugePages = numa.NewCPUSet(snap.Nodes[0].ID), 0, nil, nil
+		home = numa.NewCPUSet(snap.Nodes[0].ID)
+		r.MemoryBytes = 0
+		r.InUse = nil
+		r.HugePages = nil
 		r.UntouchedHugePages = nil
 	}
 	if p, ok := fitsPreviousNodes(t, &r, home); ok {
@@ -88,7 +94,9 @@ func (sc *scheduler) choose(snap *state.Snapshot, in *state.InstanceStatus, poli
 }
 
 // chooseWithFallback is like choose, but falls back to shared cores if dedicated ones are unavailable.
-func (sc *scheduler) chooseWithFallback(snap *state.Snapshot, in *state.InstanceStatus, policy string, node *int, ignoreCPU bool) (numa.Placement, error) {
+func (sc *scheduler) chooseWithFallback(
+	snap *state.Snapshot, in *state.InstanceStatus, policy string, node *int, ignoreCPU bool,
+) (numa.Placement, error) {
 	p, err := sc.choose(snap, in, policy, node, ignoreCPU)
 	if err != nil && in.Cores != "" {
 		shares := *in
@@ -106,6 +114,7 @@ func (sc *scheduler) resumed(snap *state.Snapshot, in *state.InstanceStatus, nod
 	if !ok || !byReconciler && (node == nil || !begun.Equal(numa.NewCPUSet(*node))) || begun.Len() > 1 && in.Declared.OneNode() {
 		return nil, nil
 	}
+
 	t, err := sc.cpus.availableTopology(&in.Instance)
 	if err != nil {
 		return nil, err
@@ -113,8 +122,14 @@ func (sc *scheduler) resumed(snap *state.Snapshot, in *state.InstanceStatus, nod
 	if gone := begun.Minus(t.NodeIDs()); gone.Len() > 0 {
 		return nil, reject.Refused(fmt.Errorf("NUMA node %d, the target of the pin of %q, no longer exists", gone.First(), in.ID))
 	}
+
 	cpus, cores := sc.cpus.allocate(snap, in, t, begun)
-	p := &numa.Placement{CPUs: cpus, Own: cores.cpus.Len() > 0, Mems: begun.List(), Reasons: []string{fmt.Sprintf("resuming its pin to %s", host.DescribeNodes(begun))}}
+	p := &numa.Placement{
+		CPUs:    cpus,
+		Own:     cores.cpus.Len() > 0,
+		Mems:    begun.List(),
+		Reasons: []string{fmt.Sprintf("resuming its pin to %s", host.DescribeNodes(begun))},
+	}
 	if cores.why != "" {
 		p.Reasons = append(p.Reasons, "it uses shared cores: "+cores.why)
 	}
@@ -127,6 +142,7 @@ func (sc *scheduler) aboveBlue(snap *state.Snapshot, in *state.InstanceStatus) (
 	if sc.policy.Rules().Class == "" || len(snap.Nodes) < 2 {
 		return nil, nil
 	}
+
 	now := sc.capacity.Current(snap)
 	for i := range now {
 		// Use the target nodes: during a migration, the cpuset also includes the previous ones.
@@ -134,6 +150,7 @@ func (sc *scheduler) aboveBlue(snap *state.Snapshot, in *state.InstanceStatus) (
 			now[i].Resources.MemoryNodes = goal.String()
 		}
 	}
+
 	p, err := sc.capacity.Pool(snap.Nodes, now)
 	if err != nil {
 		return nil, fmt.Errorf("place %q: compute the node's pool usage: %w", in.ID, err)
@@ -150,7 +167,8 @@ func (sc *scheduler) current(snap *state.Snapshot) []numa.Workload {
 			continue
 		}
 		if r, err := sc.host.Stat(&now[i].Instance); err == nil {
-			now[i].Resources, now[i].Err = r, ""
+			now[i].Resources = r
+			now[i].Err = ""
 			now[i].Placement = sc.assignments.placement(snap.Nodes, &now[i])
 		}
 	}
@@ -172,6 +190,7 @@ func (sc *scheduler) placed(snap *state.Snapshot) []numa.Workload {
 			// One unreadable server must not block the placement of all others.
 			placed[i].UntouchedHugePages, _ = sc.migrator.untouchedHugePages(&in.Instance)
 		}
+
 		// Huge pages that have yet to migrate need capacity that still appears free.
 		if _, unfinished := sc.assignments.unfinished(in.Cgroup.ID); unfinished {
 			if huge, err := sc.migrator.hugePagesOf(&in.Instance); err == nil { // an error means that the instance has exited
@@ -201,7 +220,8 @@ func minNodes(nodes []state.Node, w numa.Workload) int {
 		able := 0
 		for _, n := range nodes {
 			cpus, err := numa.ParseCPUSet(n.CPUs)
-			if err == nil && cpus.Len() > 0 && int64(cpus.Len()*parts)*1000 >= w.CPUMillicores && n.TotalBytes*int64(parts) >= w.MemoryBytes {
+			if err == nil && cpus.Len() > 0 && int64(cpus.Len()*parts)*1000 >= w.CPUMillicores &&
+				n.TotalBytes*int64(parts) >= w.MemoryBytes {
 				able++
 			}
 		}
@@ -224,9 +244,12 @@ func workload(in *state.InstanceStatus) numa.Workload {
 	if w.MemoryBytes == 0 {
 		w.MemoryBytes = in.Resources.MemoryInUseBytes
 	}
+
 	w.Nodes = numa.NewCPUSet(in.Placement.Nodes()...)
 	if in.Declared != nil {
-		w.Cluster, w.Role, w.Alone = host.ClusterOf(in), in.Declared.Role, in.Declared.NUMA == state.NUMAApart
+		w.Cluster = host.ClusterOf(in)
+		w.Role = in.Declared.Role
+		w.Alone = in.Declared.NUMA == state.NUMAApart
 	}
 	return w
 }
@@ -241,6 +264,7 @@ func inUseByNode(r state.Resources) map[int]int64 {
 	if all == 0 {
 		return r.NodeBytes
 	}
+
 	used := map[int]int64{}
 	for node, bytes := range r.NodeBytes {
 		used[node] = int64(float64(r.MemoryInUseBytes) * float64(bytes) / float64(all))

@@ -37,11 +37,14 @@ func TestARunningInstanceHasRoomForWhatItHasAlready(t *testing.T) {
 	f.AddInstance(t, "/db/orders", "orders")
 	dir := filepath.Join(f.Root, "cgroup/db/orders")
 	fakenode.Write(t, filepath.Join(dir, "memory.max"), "3221225472\n")
-	fakenode.Write(t, filepath.Join(dir, "memory.stat"), "anon 3145728000\nfile 0\nshmem 0\nkernel_stack 0\npagetables 0\nslab_unreclaimable 0\nsock 0\n")
+	fakenode.Write(t, filepath.Join(dir, "memory.stat"),
+		"anon 3145728000\nfile 0\nshmem 0\nkernel_stack 0\npagetables 0\nslab_unreclaimable 0\nsock 0\n")
 	fakenode.Write(t, filepath.Join(dir, "memory.numa_stat"), "anon N0=1572864000 N1=1572864000\nshmem N0=0 N1=0\n")
 	for _, n := range []string{"0", "1"} {
-		fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node"+n, "meminfo"), "Node "+n+" MemTotal: 4194304 kB\nNode "+n+" MemFree: 2400000 kB\n")
+		fakenode.Write(t, filepath.Join(f.Root, "sys/devices/system/node/node"+n, "meminfo"),
+			"Node "+n+" MemTotal: 4194304 kB\nNode "+n+" MemFree: 2400000 kB\n")
 	}
+
 	a := f.agent(t)
 	in, err := a.Snapshot().Find("orders")
 	require.NoError(t, err)
@@ -77,6 +80,7 @@ func TestThePlacerCountsAnInstanceWhereItsMemoryIsToFollow(t *testing.T) {
 	for _, name := range []string{"new", "moving"} {
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup/db", name, "memory.max"), "3221225472\n") // of nodes with 4 GiB each
 	}
+
 	a := f.agent(t)
 	in, err := a.Snapshot().Find("new")
 	require.NoError(t, err)
@@ -92,17 +96,21 @@ func TestApartPolicySeparatesClusterMembers(t *testing.T) {
 	f := newFixture(t)
 	for i, role := range []string{state.RolePrimary, state.RoleReplica, state.RoleReplica} {
 		name := fmt.Sprintf("orders-%d", i)
-		f.AddInstance(t, "/db/"+name, name).Declared = &state.Declared{Policy: "db/orders", Cluster: "orders", Role: role, NUMA: state.NUMAApart}
+		f.AddInstance(t, "/db/"+name,
+			name).Declared = &state.Declared{Policy: "db/orders", Cluster: "orders", Role: role, NUMA: state.NUMAApart}
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup/db", name, "cpuset.mems.effective"), []string{"0", "1", "0-1"}[i]+"\n")
 	}
+
 	a := f.agent(t)
 	in, err := a.Snapshot().Find("orders-2")
 	require.NoError(t, err)
 	for _, policy := range []string{state.NUMAApart, state.NUMASingleNode} { // the second is asked for by hand
 		_, err = a.scheduler.choose(a.Snapshot(), in, policy, nil, false)
 		require.ErrorIs(t, err, reject.ErrRefused)
-		require.ErrorContains(t, err, "node 0 already hosts /db/orders-0 of the same cluster, node 1 already hosts /db/orders-1 of the same cluster")
+		require.ErrorContains(t, err,
+			"node 0 already hosts /db/orders-0 of the same cluster, node 1 already hosts /db/orders-1 of the same cluster")
 	}
+
 	fakenode.Write(t, filepath.Join(f.Root, "cgroup/db/orders-1/cpuset.mems.effective"), "0-1\n")
 	p, err := a.scheduler.choose(a.Snapshot(), in, state.NUMAApart, nil, false)
 	require.NoError(t, err)

@@ -31,7 +31,8 @@ func (rp *reporter) Describe(nodes []state.Node, in *state.InstanceStatus) {
 		in.Placement = rp.assignments.placement(nodes, in)
 		rp.assignments.describeCores(in)
 	}
-	in.PlacementErr, in.Moving = rp.placementErr(nodes, in), rp.migrations.of(in.Cgroup.ID) != nil
+	in.PlacementErr = rp.placementErr(nodes, in)
+	in.Moving = rp.migrations.of(in.Cgroup.ID) != nil
 }
 
 // placementErr returns why an instance is not placed as its policy or pin requires, or "".
@@ -39,6 +40,7 @@ func (rp *reporter) placementErr(nodes []state.Node, in *state.InstanceStatus) s
 	if len(nodes) == 1 {
 		return cmp.Or(rp.tracker.why(in), rp.assignments.whyLost(in.Cgroup.ID))
 	}
+
 	_, unfinished := rp.assignments.unfinished(in.Cgroup.ID)
 	if w := rp.assignments.wideningOf(in.Cgroup.ID); w != nil && !unfinished {
 		return w.describe(rp.tracker.repinTooLong(in))
@@ -49,12 +51,14 @@ func (rp *reporter) placementErr(nodes []state.Node, in *state.InstanceStatus) s
 	if !rp.assignments.needsPlacement(nodes, in) {
 		return rp.assignments.whyLost(in.Cgroup.ID)
 	}
+
 	if _, ok := rp.assignments.inPlace(nodes, in, in.Resources); ok && in.Err == "" {
 		return ""
 	}
 	if m := rp.migrations.of(in.Cgroup.ID); m != nil {
 		return m.String()
 	}
+
 	why := rp.tracker.why(in)
 	switch {
 	case in.Err != "":
@@ -74,7 +78,8 @@ func (rp *reporter) ReportHeadroom(next *state.Snapshot, t *numa.Topology) {
 	l := numa.NewLedger(t, rp.assignments.confined(next.Instances)...)
 	for i := range next.Nodes {
 		cpu, memory := l.Free(i)
-		next.Nodes[i].RoomMillicores, next.Nodes[i].RoomBytes = max(0, cpu), max(0, memory)
+		next.Nodes[i].RoomMillicores = max(0, cpu)
+		next.Nodes[i].RoomBytes = max(0, memory)
 	}
 }
 
@@ -121,7 +126,8 @@ func Balancing(h *host.Host) state.Capability {
 	}
 	c := state.Capability{Name: "numa-balancing", Detail: balancingCosts(read("numa_balancing"), read("osrelease"))}
 	if c.Detail == "" {
-		c.OK, c.Detail = true, "no overhead for pinned instances"
+		c.OK = true
+		c.Detail = "no overhead for pinned instances"
 	}
 	return c
 }
@@ -137,6 +143,7 @@ func balancingCosts(mode, release string) string {
 	if err != nil || bits&1 == 0 { // the other bit enables memory tiering
 		return ""
 	}
+
 	var major, minor int
 	_, _ = fmt.Sscanf(release, "%d.%d", &major, &minor) // an unparsable version counts as old
 	moves := ""
@@ -146,5 +153,7 @@ func balancingCosts(mode, release string) string {
 	case major == 6 && minor >= 1 && minor <= 5:
 		moves = " and their memory migrations"
 	}
-	return "kernel.numa_balancing is on, which needlessly slows down pinned instances" + moves + ". Set it to 0 unless other pods on this node need it"
+
+	return "kernel.numa_balancing is on, which needlessly slows down pinned instances" + moves +
+		". Set it to 0 unless other pods on this node need it"
 }

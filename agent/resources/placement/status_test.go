@@ -7,7 +7,10 @@ import (
 )
 
 func TestNUMABalancingCostIsReported(t *testing.T) {
-	const on, longer = "kernel.numa_balancing is on", "their memory migrations"
+	const (
+		on     = "kernel.numa_balancing is on"
+		longer = "their memory migrations"
+	)
 	for _, c := range []struct {
 		mode, release string
 		has, hasNot   string
@@ -26,6 +29,7 @@ func TestNUMABalancingCostIsReported(t *testing.T) {
 		require.Contains(t, says, "Set it to 0")
 		require.LessOrEqual(t, len(says), 200, "metrics cut it off there")
 	}
+
 	for mode, release := range map[string]string{"0": "6.1.0", "1": "6.16.0", "2": "6.1.0", "": "6.1.0"} {
 		require.Empty(t, balancingCosts(mode, release), mode)
 	}

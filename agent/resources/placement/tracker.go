@@ -133,9 +133,11 @@ func (h *tracker) forget(wanted map[string]bool) {
 func (h *tracker) recordInPlace(e *tracked, on numa.CPUSet) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	e.nodes, e.confined = on, true
+	e.nodes = on
+	e.confined = true
 	if e.migrated {
-		e.wait, e.next = firstBackoff, time.Time{}
+		e.wait = firstBackoff
+		e.next = time.Time{}
 	}
 	if !time.Now().Before(e.conflict.Until()) {
 		e.err = ""
@@ -147,11 +149,15 @@ func (h *tracker) recordInPlace(e *tracked, on numa.CPUSet) {
 func (h *tracker) recordWidened(e *tracked, w *widening, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	e.confined, e.migrated = false, false
+	e.confined = false
+	e.migrated = false
 	if e.widening == w {
 		return
 	}
-	e.widening, e.repinAt, e.repinTooLong = w, now, ""
+
+	e.widening = w
+	e.repinAt = now
+	e.repinTooLong = ""
 	if !w.Outgrown {
 		e.repinAt = now.Add(repinInterval)
 	}
@@ -161,9 +167,11 @@ func (h *tracker) recordWidened(e *tracked, w *widening, now time.Time) {
 func (h *tracker) recordRepin(e *tracked, why error, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	e.repinAt, e.repinTooLong = now.Add(repinInterval), ""
+	e.repinAt = now.Add(repinInterval)
+	e.repinTooLong = ""
 	if errors.Is(why, errTooLong) {
-		e.repinAt, e.repinTooLong = now.Add(lastBackoff), why.Error()
+		e.repinAt = now.Add(lastBackoff)
+		e.repinTooLong = why.Error()
 	}
 }
 
@@ -192,7 +200,12 @@ func (h *tracker) recordMigration(e *tracked, done bool, now time.Time) {
 func (h *tracker) placed(e *tracked, on numa.CPUSet) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	e.nodes, e.confined, e.migrated, e.wait, e.next, e.err = on, true, true, firstBackoff, time.Time{}, ""
+	e.nodes = on
+	e.confined = true
+	e.migrated = true
+	e.wait = firstBackoff
+	e.next = time.Time{}
+	e.err = ""
 }
 
 // rewritten records that a confined instance's cpuset was overwritten, and reports whether that suspends
@@ -203,6 +216,7 @@ func (h *tracker) rewritten(e *tracked, now time.Time, r state.Resources, who st
 	if !e.confined {
 		return false
 	}
+
 	e.confined = false
 	if !e.conflict.Record(now) {
 		return false
@@ -210,7 +224,9 @@ func (h *tracker) rewritten(e *tracked, now time.Time, r state.Resources, who st
 	if who == "" {
 		who = "an unknown process"
 	}
-	e.err = fmt.Sprintf("%s"+agentpb.WritesCpuset+"(%d times in %v, most recently CPUs %q and memory nodes %q), so placement is suspended until %s: find the component responsible, such as the kubelet's CPU manager, and disable it for this instance, or set numa: None in the policy",
+
+	e.err = fmt.Sprintf("%s"+agentpb.WritesCpuset+
+		"(%d times in %v, most recently CPUs %q and memory nodes %q), so placement is suspended until %s: find the component responsible, such as the kubelet's CPU manager, and disable it for this instance, or set numa: None in the policy",
 		who, e.conflict.Count(), writer.ConflictWindow, r.CPUs, r.MemoryNodes, units.Time(e.conflict.Until()))
 	return true
 }
@@ -219,7 +235,8 @@ func (h *tracker) rewritten(e *tracked, now time.Time, r state.Resources, who st
 func (h *tracker) wait(e *tracked, why string, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	e.err, e.next = why, now.Add(time.Second)
+	e.err = why
+	e.next = now.Add(time.Second)
 }
 
 // recordFailure records a failed placement and backs off. It reports whether this is the first of consecutive
@@ -228,14 +245,17 @@ func (h *tracker) recordFailure(e *tracked, why error, now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	first := e.wait == firstBackoff
-	e.err, e.next = units.OneLine(why), now.Add(e.wait)
+	e.err = units.OneLine(why)
+	e.next = now.Add(e.wait)
 	longest := lastBackoff
 	if errors.Is(why, errInUse) { // each attempt scans all memory and may fail again
 		longest = writer.MaxSuspension
 	}
+
 	if e.wait > lastBackoff {
 		e.err = fmt.Sprintf("%s; next attempt at %s", e.err, units.Time(e.next))
 	}
+
 	e.wait = min(2*e.wait, longest)
 	if errors.Is(why, errMovedBack) { // avoid migrating the memory back and forth
 		e.conflict.Suspend(now)

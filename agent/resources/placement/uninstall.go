@@ -107,14 +107,17 @@ func (rs *restorer) planRestore(in *state.Instance, back []pinFile) ([]change.Fi
 	if len(back) == 0 {
 		return nil, nil
 	}
+
 	g, err := rs.host.Open(in)
 	if err != nil {
 		return nil, err
 	}
+
 	cpus, mems, err := g.Allowed()
 	if err != nil {
 		return nil, err
 	}
+
 	var files, all []change.FileChange
 	for _, f := range back {
 		allowed := cpus
@@ -131,6 +134,7 @@ func (rs *restorer) planRestore(in *state.Instance, back []pinFile) ([]change.Fi
 				return nil, err
 			}
 		}
+
 		for _, c := range all {
 			if c.Path == f.Path {
 				files = append(files, c)

@@ -66,10 +66,12 @@ func (pl *placer) allowAllMemory(ctx context.Context, in *state.InstanceStatus, 
 	if tx.Closed() || !managed {
 		return false, nil
 	}
+
 	g, err := pl.host.Open(&in.Instance)
 	if err != nil {
 		return false, err
 	}
+
 	now, errNow := host.ReadCgroup(g)
 	_, all, errAll := g.Allowed()
 	if err := errors.Join(errNow, errAll); err != nil {
@@ -78,10 +80,12 @@ func (pl *placer) allowAllMemory(ctx context.Context, in *state.InstanceStatus, 
 	if !host.SameList(now.MemoryNodes, w.home().String()) || host.SameList(now.MemoryNodes, all) {
 		return false, nil // it has moved since the decision, or its parent allows no more
 	}
+
 	files, _, err := g.PlanMove("", all)
 	if err != nil {
 		return false, err
 	}
+
 	files = slices.DeleteFunc(files, func(c change.FileChange) bool { return filepath.Base(c.Path) == "cpuset.cpus" })
 	if m := pl.migrations.of(in.Cgroup.ID); m != nil {
 		m.stop(errors.New(w.Reason))
@@ -92,6 +96,7 @@ func (pl *placer) allowAllMemory(ctx context.Context, in *state.InstanceStatus, 
 	if err := pl.pins.record(&in.Instance, files, false); err != nil {
 		return false, err
 	}
+
 	if err := pl.pins.recordWidening(&in.Instance, w); err != nil {
 		return false, err
 	}
@@ -107,10 +112,12 @@ func (rc *reconciler) checkLimits(ctx context.Context, snap *state.Snapshot) {
 	var placed []numa.Workload
 	checked := map[uint64]int64{}
 	for _, in := range rc.inYieldOrder(snap) {
-		id, limit := in.Cgroup.ID, in.Resources.MemoryLimitBytes
+		id := in.Cgroup.ID
+		limit := in.Resources.MemoryLimitBytes
 		if in.Placement == nil || len(snap.Nodes) < 2 {
 			continue
 		}
+
 		checked[id] = min(limit, rc.assignments.checkedLimit(id))
 		_, unfinished := rc.assignments.unfinished(id)
 		if checked[id] == limit || unfinished || rc.migrations.of(id) != nil || rc.resizes.Resizing(in.ID) {
@@ -119,6 +126,7 @@ func (rc *reconciler) checkLimits(ctx context.Context, snap *state.Snapshot) {
 		if placed == nil {
 			placed = rc.scheduler.current(snap)
 		}
+
 		w := findWorkload(placed, in.ID)
 		if w == nil {
 			continue
@@ -155,7 +163,9 @@ func (rc *reconciler) reconcileWidened(ctx context.Context, snap *state.Snapshot
 	if _, unfinished := rc.assignments.unfinished(in.Cgroup.ID); w == nil || unfinished {
 		return false
 	}
-	h, now := rc.tracker.of(in), time.Now()
+
+	h := rc.tracker.of(in)
+	now := time.Now()
 	if h.work != nil {
 		h.await(time.Millisecond)
 		return true
@@ -167,12 +177,14 @@ func (rc *reconciler) reconcileWidened(ctx context.Context, snap *state.Snapshot
 			return false
 		}
 	}
+
 	rc.tracker.recordWidened(h, w, now)
 	rc.refreshCPUs(ctx, h, snap.Nodes, in, w.home())
 	_, underFault := rc.faults.ActiveOn(in.ID)
 	if underFault || now.Before(h.repinAt) || rc.tracker.suspended(in) {
 		return true
 	}
+
 	err := rc.scheduleRepin(ctx, snap, in, w)
 	rc.tracker.recordRepin(h, err, now)
 	if err != nil {
@@ -207,15 +219,19 @@ func (rc *reconciler) withRepinTarget(snap *state.Snapshot, in *state.InstanceSt
 	if in.Err != "" {
 		return errors.New(in.Err)
 	}
-	placed, w := rc.scheduler.placed(snap), workload(in)
+
+	placed := rc.scheduler.placed(snap)
+	w := workload(in)
 	w.Nodes = was.home()
 	if err := rc.scheduler.addHugePages(&w, in); err != nil {
 		return err
 	}
+
 	memory, err := readNodeMemory(rc.host, snap.Nodes)
 	if err != nil {
 		return err
 	}
+
 	to := w.Nodes
 	if checkLimit(snap.Nodes, placed, &w) != nil || ledgerWithout(memory.Topology, placed, in.ID).MissingHugePages(&w) > 0 {
 		to, err = rc.scheduler.destination(snap, in, placed, w)
@@ -223,14 +239,17 @@ func (rc *reconciler) withRepinTarget(snap *state.Snapshot, in *state.InstanceSt
 			return err
 		}
 	}
+
 	g, err := rc.host.Open(&in.Instance)
 	if err != nil {
 		return err
 	}
+
 	huge, err := rc.migrator.hugePagesNeeded(g, to)
 	if err != nil {
 		return err
 	}
+
 	arriving := huge + min(bytesOutside(to.List(), in.Resources), in.Resources.MemoryInUseBytes)
 	available, margin := memory.headroom(to)
 	if !was.Outgrown {

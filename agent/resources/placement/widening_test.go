@@ -39,11 +39,13 @@ func newCrowdedNode(t *testing.T, policy string, names ...string) *crowdedNode {
 		}
 		fakenode.Write(t, n.file(name, "memory.numa_stat"), "anon N0=41943040 N1=0\nshmem N0=0 N1=0\n")
 	}
+
 	n.testAgent = n.f.agent(t)
 	for _, name := range names {
 		_, err := n.Place(t.Context(), name, "", new(0), Options{byReconciler: policy != ""})
 		require.NoError(t, err)
 	}
+
 	n.settle()
 	return n
 }
@@ -188,6 +190,7 @@ func TestAPinGivesWayAndReturns(t *testing.T) {
 					n.testAgent = n.f.agent(t)
 					n.settle()
 				}
+
 				require.Equal(t, "0-1 0-1", n.cpuset("loans"))
 				require.Contains(t, n.status("loans").PlacementErr, "NUMA node 0 ran short of memory")
 				n.f.SetFree(t, 0, 200)
@@ -268,6 +271,7 @@ func TestAPinGivesWayWhenOthersTakeItsHugePages(t *testing.T) {
 		n.settle()
 		require.Equal(t, "0-1 0", n.cpuset("loans"))
 	}
+
 	n.setHugePages(500)
 	n.settle()
 	n.later()

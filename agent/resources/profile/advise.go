@@ -75,6 +75,7 @@ func (b *Book) Advise(subjects []Subject, id string, early bool) []Advice {
 			curves = append(curves, instanceCurve{s.ID, s.Cluster, &e.cpu})
 		}
 	}
+
 	var out []Advice
 	for _, s := range subjects {
 		e := b.entries[s.ID]
@@ -87,6 +88,7 @@ func (b *Book) Advise(subjects []Subject, id string, early bool) []Advice {
 		if p, w := e.peak(Memory), e.peak(WorkingSet); known(p) {
 			out = append(out, adviseMemory(s, p, w, e.cache, !e.recentlyReplica())...)
 		}
+
 		if i := slices.IndexFunc(curves, func(c instanceCurve) bool { return c.id == s.ID }); i >= 0 {
 			out = append(out, advisePartner(curves, i)...)
 		}
@@ -104,7 +106,8 @@ func adviseCPU(s Subject, p peak, mayLower bool) []Advice {
 		HourName(p.hour), cores(need), cores(float64(s.CPUMillicores)))
 	if s.Bursty {
 		need = p.max
-		busiest = fmt.Sprintf("the load is bursty: the busiest minute of recent weeks used %s of %s", cores(need), cores(float64(s.CPUMillicores)))
+		busiest = fmt.Sprintf("the load is bursty: the busiest minute of recent weeks used %s of %s", cores(need),
+			cores(float64(s.CPUMillicores)))
 	}
 	propose := func(used float64) string {
 		a.Proposed = roundUp(float64(sizing.CPULimit(int64(used), s.Bursty)), cpuStep)
@@ -139,6 +142,7 @@ func adviseMemory(s Subject, p, set peak, cache int64, mayLower bool) []Advice {
 	if s.MemoryBytes <= 0 {
 		return nil
 	}
+
 	m := sizing.Memory{Unreclaimable: int64(p.max), WorkingSet: int64(set.max), Cache: cache}
 	a := Advice{Instance: s.ID, Resource: Memory, Limit: s.MemoryBytes, Proposed: roundUp(float64(m.Grown()), memoryStep)}
 	if m.Least() > a.Limit {
@@ -150,14 +154,18 @@ func adviseMemory(s Subject, p, set peak, cache int64, mayLower bool) []Advice {
 		}
 		return []Advice{a}
 	}
+
 	if !mayLower || set.known < p.known {
 		return nil
 	}
+
 	most := max(p.max, set.max)
-	a.Kind, a.Proposed = Lower, roundUp(float64(m.Enough()), memoryStep)
+	a.Kind = Lower
+	a.Proposed = roundUp(float64(m.Enough()), memoryStep)
 	if a.Proposed > sizing.Smaller(a.Limit) {
 		return nil
 	}
+
 	a.Evidence = []string{
 		fmt.Sprintf("the working set, including file pages, never exceeded %s of %s", sizeText(most), sizeText(float64(s.MemoryBytes))),
 		fmt.Sprintf("%s plus headroom is %s", sizeText(most), sizeText(float64(a.Proposed))),
@@ -193,7 +201,8 @@ func (c *curve) combinedPeak(o *curve) (peak float64, hour int) {
 	var most float32
 	for h := range Hours {
 		if sum := c.hours[h] + o.hours[h]; sum > most {
-			most, hour = sum, h
+			most = sum
+			hour = h
 		}
 	}
 	return float64(most), hour
@@ -203,32 +212,39 @@ func (c *curve) combinedPeak(o *curve) (peak float64, hour int) {
 // 1 - peak of the sum / sum of the peaks.
 func advisePartner(curves []instanceCurve, i int) []Advice {
 	c := curves[i]
-	best, at := complement, -1
+	best := complement
+	at := -1
 	for j := range curves {
 		o := curves[j]
 		// Members of one cluster belong on different nodes.
 		if j == i || c.cluster != "" && c.cluster == o.cluster {
 			continue
 		}
+
 		sum := c.p95 + o.p95
 		// The combined usage at the two peak hours is a cheap lower bound for the combined peak.
 		if 1-float64(max(c.hours[c.hour]+o.hours[c.hour], c.hours[o.hour]+o.hours[o.hour]))/sum < best {
 			continue
 		}
 		if high, _ := c.combinedPeak(o.curve); 1-high/sum > best || at < 0 && 1-high/sum >= best {
-			best, at = 1-high/sum, j
+			best = 1 - high/sum
+			at = j
 		}
 	}
+
 	if at < 0 {
 		return nil
 	}
+
 	o := curves[at]
 	high, hour := c.combinedPeak(o.curve)
 	return []Advice{{
 		Instance: c.id, Kind: Partner, Resource: CPU, Partner: o.id, Complement: best,
 		Evidence: []string{
-			fmt.Sprintf("its peak is %s (%s); the peak of %s is %s (%s)", HourName(c.hour), cores(c.p95), o.id, HourName(o.hour), cores(o.p95)),
-			fmt.Sprintf("their combined peak is %s, on %s, instead of %s: %.0f%% less", cores(high), HourName(hour), cores(c.p95+o.p95), 100*best),
+			fmt.Sprintf("its peak is %s (%s); the peak of %s is %s (%s)", HourName(c.hour), cores(c.p95), o.id, HourName(o.hour),
+				cores(o.p95)),
+			fmt.Sprintf("their combined peak is %s, on %s, instead of %s: %.0f%% less", cores(high), HourName(hour), cores(c.p95+o.p95),
+				100*best),
 			coverageText(min(c.known, o.known)),
 		},
 	}}
@@ -263,12 +279,15 @@ func (b *Book) Together(subjects []Subject) Sum {
 			hours[h] += float64(v)
 		}
 	}
+
 	for h, v := range hours {
 		if v > hours[s.Hour] {
 			s.Hour = h
 		}
 	}
-	s.Peak, s.Peaks = int64(hours[s.Hour]), int64(peaks)
+
+	s.Peak = int64(hours[s.Hour])
+	s.Peaks = int64(peaks)
 	return s
 }
 

@@ -17,7 +17,8 @@ func weekOf(hours int, cpu func(hour int) float64, inUse, working float64) *entr
 	e := new(entry)
 	for h := range hours {
 		for range 60 {
-			e.add(monday.Add(time.Duration(h)*time.Hour), &[ResourceCount]float64{CPU: cpu(h), Memory: inUse, WorkingSet: working, IO: -1, Statements: -1})
+			e.add(monday.Add(time.Duration(h)*time.Hour),
+				&[ResourceCount]float64{CPU: cpu(h), Memory: inUse, WorkingSet: working, IO: -1, Statements: -1})
 		}
 	}
 	e.cpu = e.curve()
@@ -47,14 +48,20 @@ func TestSizesAreProposedWithTheArithmetic(t *testing.T) {
 		proposed int64
 		says     string
 	}{
-		"a quarter is used":          {weekOf(Hours, between(9, 17, 1000, 100), 10*gib, 12*gib), Lower, CPU, 1300, "the busiest hour is Monday 09:00 UTC"},
-		"the limit is in the way":    {weekOf(Hours, between(9, 17, 3900, 100), 10*gib, 12*gib), Raise, CPU, 5000, "the current limit may hide"},
-		"memory is short":            {weekOf(Hours, flat(2800), 15*gib, 16*gib), Raise, Memory, 0, "could not be reclaimed"},
-		"memory is there in plenty":  {weekOf(Hours, flat(2800), 2*gib, 4*gib), Lower, Memory, 0, "including file pages, never exceeded"},
-		"nothing":                    {weekOf(Hours, flat(2800), 10*gib, 12*gib), "", 0, 0, ""},
-		"file pages fill the limit":  {weekOf(Hours, flat(2800), 2*gib, 16*gib), "", 0, 0, ""},
-		"six days and a bit":         {weekOf(150, flat(300), 2*gib, 4*gib), "", 0, 0, ""},
-		"a week but for a short gap": {weekOf(WholeWeek, flat(800), 10*gib, 12*gib), Lower, CPU, 1100, "160 of the 168 hours of a week have data"},
+		"a quarter is used": {
+			weekOf(Hours, between(9, 17, 1000, 100), 10*gib, 12*gib), Lower, CPU, 1300, "the busiest hour is Monday 09:00 UTC",
+		},
+		"the limit is in the way": {
+			weekOf(Hours, between(9, 17, 3900, 100), 10*gib, 12*gib), Raise, CPU, 5000, "the current limit may hide",
+		},
+		"memory is short":           {weekOf(Hours, flat(2800), 15*gib, 16*gib), Raise, Memory, 0, "could not be reclaimed"},
+		"memory is there in plenty": {weekOf(Hours, flat(2800), 2*gib, 4*gib), Lower, Memory, 0, "including file pages, never exceeded"},
+		"nothing":                   {weekOf(Hours, flat(2800), 10*gib, 12*gib), "", 0, 0, ""},
+		"file pages fill the limit": {weekOf(Hours, flat(2800), 2*gib, 16*gib), "", 0, 0, ""},
+		"six days and a bit":        {weekOf(150, flat(300), 2*gib, 4*gib), "", 0, 0, ""},
+		"a week but for a short gap": {
+			weekOf(WholeWeek, flat(800), 10*gib, 12*gib), Lower, CPU, 1100, "160 of the 168 hours of a week have data",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := &Book{entries: map[string]*entry{"a": c.week}}
@@ -63,6 +70,7 @@ func TestSizesAreProposedWithTheArithmetic(t *testing.T) {
 				require.Empty(t, got)
 				return
 			}
+
 			require.Len(t, got, 1)
 			require.Equal(t, c.kind, got[0].Kind)
 			require.Equal(t, c.resource, got[0].Resource)
@@ -73,6 +81,7 @@ func TestSizesAreProposedWithTheArithmetic(t *testing.T) {
 			require.Equal(t, c.kind == Raise, got[0].Proposed > got[0].Limit)
 		})
 	}
+
 	b := &Book{entries: map[string]*entry{"a": weekOf(30, flat(300), 2*gib, 4*gib)}}
 	require.Empty(t, b.Advise([]Subject{limits}, "a", false))
 	require.Len(t, b.Advise([]Subject{limits}, "a", true), 2, "who asks for it gets it early")
@@ -123,7 +132,8 @@ func TestPartnersAreThoseWhosePeaksLieElsewhere(t *testing.T) {
 	require.Equal(t, "Monday 09:00 UTC", HourName(sum.Hour))
 	require.Equal(t, Sum{}, b.Together([]Subject{{ID: "nobody"}}))
 
-	all[0].Cluster, all[2].Cluster = "orders", "orders"
+	all[0].Cluster = "orders"
+	all[2].Cluster = "orders"
 	require.Equal(t, "also", b.Advise(all, "night", false)[0].Partner, "not with its own kind")
 	b.entries["also"].followed = monday
 	require.Empty(t, b.Advise(all, "night", false), "a replica may have to work as its primary does")
@@ -193,6 +203,7 @@ func TestBestPartnerIsChosen(t *testing.T) {
 	for _, s := range subjects {
 		curves = append(curves, instanceCurve{s.ID, "", &b.entries[s.ID].cpu})
 	}
+
 	for i := range curves {
 		best := 0.0
 		for j := range curves {
@@ -200,11 +211,13 @@ func TestBestPartnerIsChosen(t *testing.T) {
 				best = max(best, 1-high/(curves[i].p95+curves[j].p95))
 			}
 		}
+
 		got := advisePartner(curves, i)
 		if best < complement {
 			require.Empty(t, got)
 			continue
 		}
+
 		require.Len(t, got, 1)
 		require.InDelta(t, best, got[0].Complement, 1e-9)
 	}

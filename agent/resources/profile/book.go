@@ -86,6 +86,7 @@ func (b *Book) Add(s *state.Snapshot) {
 			e.seen = s.Time
 		}
 	}
+
 	for i := range s.Instances {
 		in := &s.Instances[i]
 		e := b.entries[in.ID]
@@ -96,6 +97,7 @@ func (b *Book) Add(s *state.Snapshot) {
 			e = &entry{seen: s.Time}
 			b.entries[in.ID] = e
 		}
+
 		if hasActiveFault(s, in.ID) {
 			e.faulted = s.Time
 		}
@@ -114,6 +116,7 @@ func (b *Book) freeSlot(now time.Time) bool {
 	if len(b.entries) < maxInstances {
 		return true
 	}
+
 	var oldest string
 	for id, e := range b.entries {
 		if e.seen.Equal(now) {
@@ -123,6 +126,7 @@ func (b *Book) freeSlot(now time.Time) bool {
 			oldest = id
 		}
 	}
+
 	delete(b.entries, oldest)
 	return oldest != ""
 }
@@ -131,9 +135,12 @@ func (b *Book) freeSlot(now time.Time) bool {
 // unusual length.
 func (e *entry) sample(s *state.Snapshot, in *state.InstanceStatus) {
 	old := e.last
-	e.last, e.lastMinuteQuiet, e.cache = readCounters(s.Time, in), false, sizing.CacheSize(in)
+	e.last = readCounters(s.Time, in)
+	e.lastMinuteQuiet = false
+	e.cache = sizing.CacheSize(in)
 	since := s.Time.Sub(old.at)
-	if old.at.IsZero() || since < minSampleGap || since > maxSampleGap || old.cgroup != in.Cgroup.ID || old.mainPID != in.MainPID || hasActiveFault(s, in.ID) {
+	if old.at.IsZero() || since < minSampleGap || since > maxSampleGap || old.cgroup != in.Cgroup.ID || old.mainPID != in.MainPID ||
+		hasActiveFault(s, in.ID) {
 		return
 	}
 	values := [ResourceCount]float64{
@@ -172,6 +179,7 @@ func readCounters(at time.Time, in *state.InstanceStatus) counterSample {
 			}
 		}
 	}
+
 	if in.Statements != nil {
 		l.work = workOf(in)
 		l.statements = 0
@@ -227,6 +235,7 @@ func (b *Book) Profile(id string) (*Profile, error) {
 	if e == nil || e.known(CPU) == 0 && e.known(Memory) == 0 && e.known(Statements) == 0 {
 		return nil, fmt.Errorf("%w of %q: an hour of the week needs at least %d minutes of measurements", ErrUnknown, id, minMinutes)
 	}
+
 	p := new(Profile)
 	for r := range ResourceCount {
 		for h := range Hours {

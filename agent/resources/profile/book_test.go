@@ -32,7 +32,9 @@ func (s *server) status() state.InstanceStatus {
 		Resources:  state.Resources{CPUUsage: s.cpu, MemoryInUseBytes: s.inUse},
 		Statements: &state.Statements{},
 		Operations: []state.Operation{{Name: "select", Count: s.statements}, {Name: "auth", Count: 1 << 40}},
-		Usage:      &state.Usage{Group: &state.GroupUsage{WorkingSetBytes: s.working, Disks: []state.DiskUsage{{ReadBytes: s.bytes}, {WriteBytes: s.bytes}}}},
+		Usage: &state.Usage{
+			Group: &state.GroupUsage{WorkingSetBytes: s.working, Disks: []state.DiskUsage{{ReadBytes: s.bytes}, {WriteBytes: s.bytes}}},
+		},
 	}
 }
 
@@ -60,7 +62,8 @@ func newServer() *server {
 }
 
 func TestAMinuteCountsUnderItsHourOfTheWeek(t *testing.T) {
-	b, s := NewBook(), newServer()
+	b := NewBook()
+	s := newServer()
 	at := monday.Add(9*time.Hour - time.Minute)
 	b.Add(s.snapshot(at))
 	at = s.live(b, at, 60, 500)
@@ -68,7 +71,8 @@ func TestAMinuteCountsUnderItsHourOfTheWeek(t *testing.T) {
 	p, err := b.Profile(s.id)
 	require.NoError(t, err)
 	require.Equal(t, 2, p.Known(CPU))
-	nine, ten := p.Resources[CPU][9], p.Resources[CPU][10]
+	nine := p.Resources[CPU][9]
+	ten := p.Resources[CPU][10]
 	require.InEpsilon(t, 500, nine.P95, 0.046)
 	require.InEpsilon(t, 2000, ten.Max, 0.046)
 	require.InDelta(t, 60, nine.Minutes, 0.01)
@@ -107,7 +111,8 @@ func TestMinutesThatSayNothingOfTheInstanceAreLeftOut(t *testing.T) {
 		"the clock went back":           func(_ *server, at *time.Time) { *at = at.Add(-time.Hour) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			b, s := NewBook(), newServer()
+			b := NewBook()
+			s := newServer()
 			at := monday
 			b.Add(s.snapshot(at))
 			at = s.live(b, at, 20, 500)
@@ -123,13 +128,15 @@ func TestMinutesThatSayNothingOfTheInstanceAreLeftOut(t *testing.T) {
 }
 
 func TestAClockThatStepsCostsNoProfile(t *testing.T) {
-	b, s := NewBook(), newServer()
+	b := NewBook()
+	s := newServer()
 	b.Add(s.snapshot(monday))
 	s.live(b, monday, 59, 1000)
 	for _, at := range []time.Time{monday.AddDate(30, 0, 0), time.Unix(0, 0), monday, monday.AddDate(1, 0, 0), monday} {
 		b.Add(s.snapshot(at))
 		s.live(b, at, 5, 1000)
 	}
+
 	p, err := b.Profile(s.id)
 	require.NoError(t, err)
 	require.True(t, p.Resources[CPU][0].Known())
@@ -139,7 +146,8 @@ func TestAClockThatStepsCostsNoProfile(t *testing.T) {
 // TestAnyHistoryGivesAProfile plays clocks, restarts and values that nobody expects.
 func TestAnyHistoryGivesAProfile(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b, s := NewBook(), newServer()
+		b := NewBook()
+		s := newServer()
 		at := monday
 		for range rapid.IntRange(1, 60).Draw(t, "looks") {
 			at = at.Add(time.Duration(rapid.Int64Range(-int64(400*24*time.Hour), int64(400*24*time.Hour)).Draw(t, "step")))
@@ -147,10 +155,13 @@ func TestAnyHistoryGivesAProfile(t *testing.T) {
 				at = monday.Add(at.Sub(monday).Truncate(time.Minute))
 			}
 			s.cpu = time.Duration(rapid.Int64().Draw(t, "cpu"))
-			s.inUse, s.bytes, s.statements = rapid.Int64().Draw(t, "memory"), rapid.Int64().Draw(t, "io"), rapid.Uint64().Draw(t, "statements")
+			s.inUse = rapid.Int64().Draw(t, "memory")
+			s.bytes = rapid.Int64().Draw(t, "io")
+			s.statements = rapid.Uint64().Draw(t, "statements")
 			b.Add(s.snapshot(at))
 			s.live(b, at, rapid.IntRange(0, 15).Draw(t, "minutes"), float64(rapid.IntRange(0, 1e6).Draw(t, "millicores")))
 		}
+
 		for r := range ResourceCount {
 			for h := range Hours {
 				checkSketch(t, &b.entries[s.id].Sketches[r][h])
@@ -183,7 +194,8 @@ func TestBookIsBoundedAndDropsRemovedInstances(t *testing.T) {
 }
 
 func TestABookSurvivesItsEncoding(t *testing.T) {
-	b, s := NewBook(), newServer()
+	b := NewBook()
+	s := newServer()
 	b.Add(s.snapshot(monday))
 	s.live(b, monday, 200, 1300)
 	data, err := b.Encode()
@@ -193,7 +205,9 @@ func TestABookSurvivesItsEncoding(t *testing.T) {
 	require.Equal(t, b.entries[s.id].week, again.entries[s.id].week)
 	require.Equal(t, b.entries[s.id].seen.Unix(), again.entries[s.id].seen.Unix())
 	// A pod that its StatefulSet made again has its name, and another container.
-	s.cgroup, s.pid, s.cpu = 900, 901, 0
+	s.cgroup = 900
+	s.pid = 901
+	s.cpu = 0
 	at := monday.Add(5 * time.Hour)
 	again.Add(s.snapshot(at))
 	s.live(again, at, 30, 100)
@@ -217,12 +231,14 @@ func TestAFullBookIsAsSmallAsItsDocSays(t *testing.T) {
 		for h := range Hours {
 			for r := range ResourceCount {
 				for n := range bins {
-					e.Sketches[r][h].Bins[n], e.Sketches[r][h].Weights[n] = uint8(i*7+h*13+n*17), uint16(i*h*n+1)
+					e.Sketches[r][h].Bins[n] = uint8(i*7 + h*13 + n*17)
+					e.Sketches[r][h].Weights[n] = uint16(i*h*n + 1)
 				}
 			}
 		}
 		b.entries[fmt.Sprint(i)] = e
 	}
+
 	data, err := b.Encode()
 	require.NoError(t, err)
 	require.Less(t, len(data), 5<<20+1<<18)
@@ -231,7 +247,8 @@ func TestAFullBookIsAsSmallAsItsDocSays(t *testing.T) {
 }
 
 func TestDamageIsFound(t *testing.T) {
-	b, s := NewBook(), newServer()
+	b := NewBook()
+	s := newServer()
 	b.Add(s.snapshot(monday))
 	s.live(b, monday, 20, 700)
 	data, err := b.Encode()
@@ -240,6 +257,7 @@ func TestDamageIsFound(t *testing.T) {
 		_, err := Decode(data[:n])
 		require.Error(t, err, "cut after %d bytes", n)
 	}
+
 	// The ten bytes of gzip's own header say nothing of the content.
 	for i := 10; i < len(data); i++ {
 		broken := append([]byte(nil), data...)
@@ -252,7 +270,8 @@ func TestDamageIsFound(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	b, s := NewBook(), newServer()
+	b := NewBook()
+	s := newServer()
 	b.Add(s.snapshot(monday))
 	s.live(b, monday, 20, 700)
 	data, err := b.Encode()

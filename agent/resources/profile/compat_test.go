@@ -19,6 +19,7 @@ func TestCompatProfiles(t *testing.T) {
 		}
 		want.add(contract.Time.Add(time.Duration(minute-Hours*60)*time.Minute), &values)
 	}
+
 	contract.Fixture(t, "profiles", func(t *testing.T, dir string) {
 		data, err := (&Book{entries: map[string]*entry{"db/orders-0": want}}).Encode()
 		require.NoError(t, err)

@@ -106,12 +106,15 @@ func (e *entry) decode(data []byte) (id string, rest []byte, err error) {
 	if len(data) < 2 {
 		return "", nil, errors.New("the file is truncated")
 	}
+
 	n := int(binary.LittleEndian.Uint16(data))
 	data = data[2:]
 	if len(data) < n+timesBytes+weekBytes {
 		return "", nil, errors.New("the file is truncated")
 	}
-	id, data = string(data[:n]), data[n:]
+
+	id = string(data[:n])
+	data = data[n:]
 	e.seen = time.Unix(int64(binary.LittleEndian.Uint64(data)), 0)
 	e.followed = time.Unix(int64(binary.LittleEndian.Uint64(data[8:])), 0)
 	data = data[timesBytes:]
@@ -119,6 +122,7 @@ func (e *entry) decode(data []byte) (id string, rest []byte, err error) {
 	if err != nil {
 		return "", nil, fmt.Errorf("decode profile of %q: %w", id, err)
 	}
+
 	e.cpu = e.curve()
 	return id, data[read:], nil
 }

@@ -26,6 +26,7 @@ func (b *Book) QuietFrom(id string, now time.Time) (time.Time, bool) {
 	if e == nil || e.cpu.known < WholeWeek || e.recentlyReplica() && e.followed.Before(e.seen) {
 		return time.Time{}, false
 	}
+
 	quiet := func(hour int) bool {
 		hour %= Hours
 		return e.Sketches[CPU][hour].minutes() >= minMinutes && e.quiet(float64(e.cpu.hours[hour]))

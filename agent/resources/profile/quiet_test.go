@@ -33,6 +33,7 @@ func TestAQuietTimeIsTwoHoursOfHalfTheBusiest(t *testing.T) {
 			}
 		})
 	}
+
 	_, ok := NewBook().QuietFrom("nobody", monday)
 	require.False(t, ok)
 }

@@ -63,17 +63,20 @@ func (s *sketch) add(bin uint8) {
 		s.Weights[i] += unit
 		return
 	}
+
 	// Insert into arrays with one extra slot, then merge two bins if needed.
 	var all [bins + 1]uint8
 	var weights [bins + 1]uint16
 	copy(all[:], s.Bins[:i])
 	copy(weights[:], s.Weights[:i])
-	all[i], weights[i] = bin, unit
+	all[i] = bin
+	weights[i] = unit
 	copy(all[i+1:], s.Bins[i:n])
 	copy(weights[i+1:], s.Weights[i:n])
 	if n == bins {
 		join(&all, &weights)
 	}
+
 	copy(s.Bins[:], all[:])
 	copy(s.Weights[:], weights[:])
 }
@@ -81,16 +84,20 @@ func (s *sketch) add(bin uint8) {
 // join merges a bin into its larger neighbor. It picks the pair with the smallest product of weight and
 // distance.
 func join(all *[bins + 1]uint8, weights *[bins + 1]uint16) {
-	at, cost := 0, math.MaxInt
+	at := 0
+	cost := math.MaxInt
 	for i := range bins {
 		if c := int(weights[i]) * int(all[i+1]-all[i]); c < cost {
-			at, cost = i, c
+			at = i
+			cost = c
 		}
 	}
+
 	weights[at+1] = uint16(min(int(weights[at])+int(weights[at+1]), math.MaxUint16))
 	copy(all[at:], all[at+1:])
 	copy(weights[at:], weights[at+1:])
-	all[bins], weights[bins] = 0, 0
+	all[bins] = 0
+	weights[bins] = 0
 }
 
 // halve divides all weights by two, to prevent overflow.
@@ -110,7 +117,8 @@ func (s *sketch) decay(weeks int) {
 			w = w * weeklyDecay >> 8
 		}
 		if w >= minWeight {
-			kept.Bins[n], kept.Weights[n] = s.Bins[i], uint16(w)
+			kept.Bins[n] = s.Bins[i]
+			kept.Weights[n] = uint16(w)
 			n++
 		}
 	}
@@ -132,6 +140,7 @@ func (s *sketch) quantile(q float64) uint8 {
 	for _, w := range s.Weights {
 		sum += int(w)
 	}
+
 	above := int((1 - q) * float64(sum))
 	for i := bins - 1; i >= 0; i-- {
 		if w := int(s.Weights[i]); w > above {

@@ -34,10 +34,12 @@ func TestAQuantileIsNeverTooSmallAndTheLargestValueIsKept(t *testing.T) {
 			s.add(binOf(v))
 			checkSketch(t, &s)
 		}
+
 		require.InDelta(t, len(values), s.minutes(), 0.01)
 		for _, q := range []float64{0.5, 0.95, 1} {
 			require.GreaterOrEqual(t, valueOf(s.quantile(q)), 0.955*exact(values, q), "q=%v", q)
 		}
+
 		top := exact(values, 1)
 		require.InEpsilon(t, top, valueOf(s.quantile(1)), 0.046)
 	})
@@ -63,6 +65,7 @@ func TestOldWeeksDecay(t *testing.T) {
 	for range 60 {
 		s.add(binOf(1000))
 	}
+
 	s.add(binOf(4000))
 	full := s.minutes()
 	s.decay(2)

@@ -65,6 +65,7 @@ func (w *week) add(t time.Time, values *[ResourceCount]float64) {
 			w.Sketches[r][hour].decay(min(passed, maxDecayWeeks))
 		}
 	}
+
 	w.Last[hour] = now
 	for r, v := range values {
 		if v >= 0 {
@@ -89,8 +90,14 @@ type Hour struct {
 func (h Hour) Known() bool { return h.Minutes >= minMinutes }
 
 func (w *week) hour(r Resource, hour int) Hour {
-	s, one := &w.Sketches[r][hour], resources[r].one
-	return Hour{Minutes: s.minutes(), P50: one * valueOf(s.quantile(0.5)), P95: one * valueOf(s.quantile(0.95)), Max: one * valueOf(s.quantile(1))}
+	s := &w.Sketches[r][hour]
+	one := resources[r].one
+	return Hour{
+		Minutes: s.minutes(),
+		P50:     one * valueOf(s.quantile(0.5)),
+		P95:     one * valueOf(s.quantile(0.95)),
+		Max:     one * valueOf(s.quantile(1)),
+	}
 }
 
 // known returns how many hours have enough samples of a resource.
@@ -122,10 +129,13 @@ func (w *week) peak(r Resource) peak {
 		}
 		p.known++
 		if q := s.quantile(0.95); q > high || p.known == 1 {
-			high, p.hour = q, h
+			high = q
+			p.hour = h
 		}
 		top = max(top, s.quantile(1))
 	}
-	p.p95, p.max = resources[r].one*valueOf(high), resources[r].one*valueOf(top)
+
+	p.p95 = resources[r].one * valueOf(high)
+	p.max = resources[r].one * valueOf(top)
 	return p
 }

@@ -9,6 +9,7 @@ func (b *Book) WeeklyCPU(id string) []uint32 {
 	if e == nil || e.cpu.known < WholeWeek {
 		return nil
 	}
+
 	week := make([]uint32, Hours)
 	for i := range week {
 		week[i] = uint32(e.cpu.p95)

@@ -20,6 +20,7 @@ func (c *column) decode(values []reflect.Value) error {
 	if c.Kind == kindStruct {
 		return c.decodeFields(values)
 	}
+
 	numbers, err := c.numbers(len(values))
 	if err != nil {
 		return err
@@ -27,6 +28,7 @@ func (c *column) decode(values []reflect.Value) error {
 	if c.Kind == kindList || c.Kind == kindMap {
 		return c.decodeMembers(values, numbers)
 	}
+
 	for i, v := range values {
 		if err := c.set(v, numbers[i]); err != nil {
 			return err
@@ -87,10 +89,12 @@ func (c *column) decodeFields(structs []reflect.Value) error {
 		if name == "" {
 			continue
 		}
+
 		field, found := t.FieldByName(name)
 		if !found {
 			return fmt.Errorf("the recorded field %s.%s does not exist: add it to recording.formerFields", t, name)
 		}
+
 		values := each(structs, func(v reflect.Value) reflect.Value { return v.FieldByIndex(field.Index) })
 		if err := stored.decode(values); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
@@ -108,6 +112,7 @@ func (c *column) decodeMembers(collections []reflect.Value, listOf []int64) (err
 			return err
 		}
 	}
+
 	members := make([][]reflect.Value, len(c.Members))
 	for i, collection := range collections {
 		list := lists[listOf[i]]
@@ -115,6 +120,7 @@ func (c *column) decodeMembers(collections []reflect.Value, listOf []int64) (err
 			members[list[j]] = append(members[list[j]], v)
 		}
 	}
+
 	for i, member := range c.Members {
 		if err := member.decode(members[i]); err != nil {
 			return err
@@ -123,10 +129,12 @@ func (c *column) decodeMembers(collections []reflect.Value, listOf []int64) (err
 	if c.Kind != kindMap {
 		return nil
 	}
+
 	keys := newValues(collections[0].Type().Key(), len(members))
 	if err := c.Keys.decode(keys); err != nil {
 		return err
 	}
+
 	for i, collection := range collections {
 		for _, m := range lists[listOf[i]] {
 			collection.SetMapIndex(keys[m], members[m][0])
@@ -141,6 +149,7 @@ func allocate(v reflect.Value, n int) []reflect.Value {
 	if n == 0 {
 		return nil
 	}
+
 	switch t := v.Type(); t.Kind() {
 	case reflect.Pointer:
 		v.Set(reflect.New(t.Elem()))
@@ -151,6 +160,7 @@ func allocate(v reflect.Value, n int) []reflect.Value {
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(t, n, n))
 	}
+
 	elements := make([]reflect.Value, n)
 	for i := range elements {
 		elements[i] = v.Index(i)

@@ -31,8 +31,14 @@ type column struct {
 type kind string
 
 const (
-	kindBool, kindInteger, kindFloat, kindTime kind = "bool", "int", "float", "time"
-	kindText, kindStruct, kindList, kindMap    kind = "text", "struct", "list", "map"
+	kindBool    kind = "bool"
+	kindInteger kind = "int"
+	kindFloat   kind = "float"
+	kindTime    kind = "time"
+	kindText    kind = "text"
+	kindStruct  kind = "struct"
+	kindList    kind = "list"
+	kindMap     kind = "map"
 )
 
 // kindOf treats a pointer as a list of at most one element. It returns "" for what cannot be stored.
@@ -63,10 +69,12 @@ func encode(values []reflect.Value) *column {
 	if !slices.ContainsFunc(values, func(v reflect.Value) bool { return !v.IsZero() }) {
 		return nil
 	}
+
 	c := &column{Kind: kindOf(values[0])}
 	if c.Kind == "" || !values[0].CanInterface() {
 		panic(fmt.Sprintf("cannot record a field of type %s: it must be exported and contain only data", values[0].Type()))
 	}
+
 	switch c.Kind {
 	case kindStruct:
 		c.Fields = map[string]*column{}
@@ -126,6 +134,7 @@ func numberOf(v reflect.Value) int64 {
 	case v.Kind() == reflect.Bool:
 		return 1
 	}
+
 	if t := v.Interface().(time.Time); !t.IsZero() {
 		return t.UnixNano()
 	}
@@ -139,6 +148,7 @@ func (c *column) setNumbers(numbers []int64) {
 	if unit := commonFactor(numbers); unit > 1 && len(numbers) > 1 {
 		c.Unit = unit
 	}
+
 	var text []byte
 	var previous int64
 	for _, n := range numbers {
@@ -179,7 +189,9 @@ func (c *column) setMembers(collections []reflect.Value) {
 			i, known := indexes[e.identity]
 			if !known {
 				i = len(members)
-				indexes[e.identity], keys, members = i, append(keys, e.key), append(members, nil)
+				indexes[e.identity] = i
+				keys = append(keys, e.key)
+				members = append(members, nil)
 			}
 			members[i] = append(members[i], e.value)
 			return strconv.Itoa(i)

@@ -41,6 +41,7 @@ func Read[T any](name string) (all []T, _ error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %q: %w", name, err)
 	}
+
 	for tables := json.NewDecoder(text); ; {
 		var t table
 		if err := tables.Decode(&t); errors.Is(err, io.EOF) {

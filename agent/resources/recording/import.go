@@ -17,13 +17,16 @@ func Import(captureDir, recording string) error {
 	if err := errors.Join(ticksErr, stepsErr); err != nil {
 		return err
 	}
+
 	stepAt := map[int64]*Step{}
 	for i := range steps {
 		stepAt[steps[i].Time.UnixNano()] = &steps[i]
 	}
+
 	for i := range ticks {
 		ticks[i].Step = stepAt[ticks[i].Snapshot.Time.UnixNano()]
 	}
+
 	reduce(ticks)
 	var file bytes.Buffer
 	out, _ := gzip.NewWriterLevel(&file, gzip.BestCompression) // the level is valid
@@ -39,6 +42,7 @@ func readCapture[T any](dir string) (all []T, _ error) {
 	if len(names) == 0 {
 		return nil, fmt.Errorf("%q has no capture: run make recordings", dir)
 	}
+
 	for _, name := range names {
 		rows, err := Read[T](name)
 		if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) { // no agent closes its capture

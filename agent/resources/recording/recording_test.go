@@ -51,7 +51,8 @@ func fill(t *testing.T, v reflect.Value, random *rand.Rand, zero float64) {
 }
 
 func TestEveryFieldIsRecorded(t *testing.T) {
-	ticks, random := make([]Tick, 20), rand.New(rand.NewPCG(1, 2))
+	ticks := make([]Tick, 20)
+	random := rand.New(rand.NewPCG(1, 2))
 	for i, v := range valuesOf(ticks) {
 		fill(t, v, random, float64(i%4)/10)
 	}
@@ -95,7 +96,8 @@ func TestChangedFieldsLoseNoDataSilently(t *testing.T) {
 func TestImportJoinsTheCapturesOfKilledAgents(t *testing.T) {
 	stateDir := t.TempDir()
 	for start := range int64(2) {
-		ticks, steps := NewCapture[Tick](stateDir), NewCapture[Step](stateDir)
+		ticks := NewCapture[Tick](stateDir)
+		steps := NewCapture[Step](stateDir)
 		for second := range int64(2) {
 			tick := Tick{First: second == 0}
 			tick.Snapshot.Time = time.Unix(1+10*start+second, 0)

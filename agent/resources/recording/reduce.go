@@ -11,8 +11,9 @@ import (
 
 // Finer digits are noise, which does not compress. Counters are cumulative, so the errors do not add up.
 const (
-	durationUnit, timeUnit = 10 * time.Microsecond, time.Millisecond
-	podMemoryUnit          = 64 << 10
+	durationUnit  = 10 * time.Microsecond
+	timeUnit      = time.Millisecond
+	podMemoryUnit = 64 << 10
 )
 
 // reduce removes what a replay derives, what describes the machine, and what only metrics show.
@@ -41,17 +42,31 @@ func reduceMachine(m *state.Machine) *state.Machine {
 }
 
 func reduceInstance(in *state.InstanceStatus) {
-	in.Interval, in.Changes, in.Diagnosis, in.Autoscale, in.Advice = state.Interval{}, nil, nil, nil, nil
-	in.PIDs, in.Cgroup.Paths, in.Disk, in.RuntimeSpec, in.WeeklyMillicores = nil, nil, "", nil, nil
+	in.Interval = state.Interval{}
+	in.Changes = nil
+	in.Diagnosis = nil
+	in.Autoscale = nil
+	in.Advice = nil
+	in.PIDs = nil
+	in.Cgroup.Paths = nil
+	in.Disk = ""
+	in.RuntimeSpec = nil
+	in.WeeklyMillicores = nil
 	if in.Err != "" {
 		in.Err = "cannot read the instance" // the original has paths
 	}
+
 	if s := in.Isolation; s != nil {
-		s.Neighbors, s.Causes, s.Unenforced = nil, nil, nil
+		s.Neighbors = nil
+		s.Causes = nil
+		s.Unenforced = nil
 	}
 	if s := in.Sessions; s != nil {
-		s.Load, s.Totals, s.LoadPeriod = nil, nil, 0 // sums of Sampled
+		s.Load = nil
+		s.Totals = nil
+		s.LoadPeriod = 0 // sums of Sampled
 	}
+
 	reduceOperations(in.Operations)
 	for _, u := range []*state.Usage{in.Usage, in.UsageBefore} {
 		if u != nil {
@@ -63,18 +78,28 @@ func reduceInstance(in *state.InstanceStatus) {
 func reduceOperations(all []state.Operation) {
 	for i := range all {
 		o := &all[i]
-		o.Classic, o.FirstByte, o.Exemplars, o.RequestBytes, o.ResponseBytes = nil, state.Distribution{}, nil, 0, 0
+		o.Classic = nil
+		o.FirstByte = state.Distribution{}
+		o.Exemplars = nil
+		o.RequestBytes = 0
+		o.ResponseBytes = 0
 	}
 }
 
 func reduceStep(s *Step) {
 	s.Time = time.Time{}
 	for _, p := range s.Pods {
-		p.Interval, p.Devices, p.RoundTrip, p.AtMemoryLimit, p.Disturbed = state.Interval{}, nil, 0, false, false
+		p.Interval = state.Interval{}
+		p.Devices = nil
+		p.RoundTrip = 0
+		p.AtMemoryLimit = false
+		p.Disturbed = false
 	}
+
 	for _, usage := range s.Node.PodUsage[state.SharedCPU] {
 		usage[neighbor.Meter{}] = math.Round(usage[neighbor.Meter{}])
 	}
+
 	for _, byPod := range []map[string]float64{s.Node.PodMemory.Used, s.Node.PodMemory.Cached} {
 		for uid, bytes := range byPod {
 			byPod[uid] = podMemoryUnit * math.Round(bytes/podMemoryUnit)

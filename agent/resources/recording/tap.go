@@ -27,7 +27,8 @@ func (t *Tap) Begin() {
 	for _, r := range []state.SharedResource{state.SharedDisk, state.SharedCPU, state.SharedNetwork} {
 		t.PodUsage[r] = t.source.Usage(r)
 	}
-	t.PodMemory, t.Link = t.source.Memory(), t.source.LinkRate()
+	t.PodMemory = t.source.Memory()
+	t.Link = t.source.LinkRate()
 }
 
 // End saves a step with the answers that it got.
@@ -39,7 +40,8 @@ func (t *Tap) End(s Step) {
 // CPUWaits implements neighbor.Node.
 func (t *Tap) CPUWaits(waiting []string) (map[string]map[string]float64, error) {
 	waits, err := t.source.CPUWaits(waiting)
-	t.Waits, t.WaitsError = waits, ""
+	t.Waits = waits
+	t.WaitsError = ""
 	if err != nil {
 		t.WaitsError = err.Error()
 	}

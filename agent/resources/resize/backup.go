@@ -22,8 +22,10 @@ import (
 // backupPrograms lists the process names of backup and dump tools. The kernel keeps 15 bytes of a name.
 var backupPrograms = map[state.Wire][]string{
 	state.WirePostgreSQL: {"pg_basebackup", "pg_dump", "pg_dumpall", "barman-cloud-ba"},
-	state.WireMySQL:      {"mariabackup", "mariadb-backup", "xtrabackup", "mysqlbackup", "mysqldump", "mariadb-dump", "mysqlpump", "mydumper"},
-	state.WireMongoDB:    {"mongodump"},
+	state.WireMySQL: {
+		"mariabackup", "mariadb-backup", "xtrabackup", "mysqlbackup", "mysqldump", "mariadb-dump", "mysqlpump", "mydumper",
+	},
+	state.WireMongoDB: {"mongodump"},
 }
 
 // backupCommands lists the programs that also do other work, such as archiving the log, and their arguments for a backup.

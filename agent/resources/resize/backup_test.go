@@ -26,7 +26,9 @@ func TestLocalBackupBlocksMemoryShrink(t *testing.T) {
 		pod   bool
 		says  string
 	}{
-		"in the server's container":    {state.MariaDB, "mariabackup", "/db/orders", false, "a backup is running (process 4250, mariabackup)"},
+		"in the server's container": {
+			state.MariaDB, "mariabackup", "/db/orders", false, "a backup is running (process 4250, mariabackup)",
+		},
 		"in another one of its pod":    {state.MySQL, "xtrabackup", "/db/sidecar", true, "a backup is running (process 4250, xtrabackup)"},
 		"a dump of MongoDB":            {state.MongoDB, "mongodump", "/db/sidecar", true, "a backup is running (process 4250, mongodump)"},
 		"beside a server without pods": {state.MySQL, "xtrabackup", "/db/sidecar", false, ""},
@@ -39,6 +41,7 @@ func TestLocalBackupBlocksMemoryShrink(t *testing.T) {
 			if c.pod {
 				in.PodUID = "11111111-2222-3333-4444-555555555555"
 			}
+
 			fakenode.Write(t, f.Root+"/cgroup/db/cgroup.procs", "")
 			fakenode.Write(t, f.Root+"/cgroup/db/orders/cgroup.procs", "4242\n")
 			fakenode.Write(t, f.Root+"/proc/4250/stat", "4250 ("+c.program+") S 1 1 1 0 -1 0 1 2 3 4 5 6 7 8 20 0 1 0 300 100 200\n")
@@ -51,6 +54,7 @@ func TestLocalBackupBlocksMemoryShrink(t *testing.T) {
 				require.NoError(t, err)
 				return
 			}
+
 			require.ErrorIs(t, err, reject.ErrLater)
 			require.ErrorContains(t, err, c.says+", so the server might need more than the 400Mi in use: retry later, or use --force")
 			require.NoError(t, os.Truncate(procs, 0))
@@ -72,12 +76,16 @@ func TestRemoteDumpBlocksMemoryShrink(t *testing.T) {
 		a.digests = digest.New(fakenode.Digests{})
 		require.NoError(t, a.digests.Watch([]digest.Server{{ID: "/db/orders", Lexer: mysqlLexer{}, Top: 1}}))
 		less := func() error { return shrunk(t, a, 512, Options{DryRun: true, AcceptUnknownCache: true}) }
-		for _, text := range []string{"SELECT SQL_NO_CACHE count(*) FROM `cards`", "SELECT * FROM `cards`", "START TRANSACTION", "FLUSH TABLES"} {
+		for _, text := range []string{
+			"SELECT SQL_NO_CACHE count(*) FROM `cards`", "SELECT * FROM `cards`", "START TRANSACTION", "FLUSH TABLES",
+		} {
 			asks(a, text)
 			require.NoError(t, less(), text)
 		}
+
 		for _, text := range []string{
-			"SELECT /*!40001 SQL_NO_CACHE */ * FROM `cards`", "SELECT /*!40001 SQL_NO_CACHE */ `id`, `no` FROM `cards`", "FLUSH TABLES WITH READ LOCK",
+			"SELECT /*!40001 SQL_NO_CACHE */ * FROM `cards`", "SELECT /*!40001 SQL_NO_CACHE */ `id`, `no` FROM `cards`",
+			"FLUSH TABLES WITH READ LOCK",
 			"LOCK INSTANCE FOR BACKUP", "BACKUP STAGE START", "START TRANSACTION /*!40100 WITH CONSISTENT SNAPSHOT */",
 		} {
 			asks(a, text)
@@ -112,7 +120,9 @@ func TestADumpGoesOnAsLongAsItsStatement(t *testing.T) {
 	a := f.agent(t)
 	open := func(request, transaction time.Duration) bool {
 		next := *a.Snapshot()
-		next.Instances = []state.InstanceStatus{{Instance: *in, Statements: &state.Statements{OldestInFlight: request, OldestTransaction: transaction}}}
+		next.Instances = []state.InstanceStatus{
+			{Instance: *in, Statements: &state.Statements{OldestInFlight: request, OldestTransaction: transaction}},
+		}
 		a.snapshots.Publish(&next)
 		return a.servers.openSince(in, time.Hour)
 	}

@@ -32,7 +32,8 @@ type backupCheck struct {
 
 // findBackups checks the instances that are due. It can wait for a process, so it must not run in the tick.
 func (bm *backupMonitor) findBackups(_ context.Context, snap *state.Snapshot) {
-	before, checks := bm.latestChecks(), map[string]backupCheck{}
+	before := bm.latestChecks()
+	checks := map[string]backupCheck{}
 	for i := range snap.Instances {
 		in := &snap.Instances[i]
 		if in.Declared == nil || backupPrograms[in.Engine.Wire()] == nil {
@@ -57,6 +58,7 @@ func (bm *backupMonitor) check(in *state.Instance, before map[int]bool) backupCh
 		if _, listed := c.settled[pid]; listed {
 			continue
 		}
+
 		settled, seen := before[pid]
 		if !settled {
 			p := bm.servers.process(pid)
@@ -67,6 +69,7 @@ func (bm *backupMonitor) check(in *state.Instance, before map[int]bool) backupCh
 		}
 		c.settled[pid] = settled
 	}
+
 	c.running = c.running || bm.servers.remoteBackup(in) != ""
 	return c
 }

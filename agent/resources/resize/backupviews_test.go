@@ -14,7 +14,8 @@ type counting string
 func (c counting) Ask(...string) (reply.Rows, error) { return reply.Of([]string{string(c)}), nil }
 
 func TestViewsReportBackups(t *testing.T) {
-	mysql, mongo := cloneView, mongoView
+	mysql := cloneView
+	mongo := mongoView
 	require.Equal(t, "a backup is running (the server is being cloned)", mysql.read(counting("2")))
 	require.Empty(t, mysql.read(counting("0")))
 	require.Equal(t, "a backup is running (mongodump, a backup cursor or an fsyncLock is open)", mongo.read(counting("1")))

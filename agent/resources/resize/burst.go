@@ -24,6 +24,7 @@ func (rz *resizer) Burst(ctx context.Context, ref string, percent int64, o Optio
 	if tx.Closed() {
 		return nil, reject.ErrClosing
 	}
+
 	snap, in, err := rz.snapshots.Target(ref, o.PodUID)
 	if err != nil {
 		return nil, err
@@ -34,16 +35,19 @@ func (rz *resizer) Burst(ctx context.Context, ref string, percent int64, o Optio
 	if err := snapshot.Require("resize", snap); err != nil {
 		return nil, err
 	}
+
 	if rz.kubelet.InPod(&in.Instance) && rz.kubelet.LimitsWriter() != kubelet.WriterAgent && percent > 0 {
 		return nil, reject.Refused(fmt.Errorf("the kubelet might manage the limits of %q, and a burst would prevent it from lowering them: raise the CPU limit instead", in.ID))
 	}
 	if uid, ok := rz.faults.ActiveOn(in.ID); ok {
 		return nil, reject.Later(fmt.Errorf("%q has active fault %q: wait for it to end", in.ID, uid))
 	}
+
 	out, err := rz.setBurst(context.WithoutCancel(ctx), tx, in, percent, false, o.DryRun)
 	if err != nil || o.DryRun {
 		return out, err
 	}
+
 	was := cgroup.Stat{CPUMillicores: out.Resources.CPUMillicores, MemoryLimitBytes: out.Resources.MemoryLimitBytes}
 	if rz.sizes.of(&in.Instance) == nil {
 		err = rz.sizes.record(&in.Instance, was, cgroup.Size{}, Options{})
@@ -62,16 +66,20 @@ func (rz *resizer) Burst(ctx context.Context, ref string, percent int64, o Optio
 // whose kubelet has started to manage its limits.
 func (en *enforcer) EnforceBursts(ctx context.Context, snap *state.Snapshot) {
 	tx := en.writer.Lock()
-	all := slices.DeleteFunc(slices.Clone(en.sizes.all), func(s savedSize) bool { return s.BurstPercent == 0 || time.Now().Before(s.nextBurstWrite) })
+	all := slices.DeleteFunc(slices.Clone(en.sizes.all), func(s savedSize) bool {
+		return s.BurstPercent == 0 || time.Now().Before(s.nextBurstWrite)
+	})
 	tx.Unlock()
 	for _, s := range all {
 		in := s.find(snap)
 		if in == nil || in.Err != "" {
 			continue
 		}
+
 		// With crun, systemd clears the burst of the scope and the pod, which the snapshot does not show.
 		nested := cgroup.ContainerPath(in.Cgroup.Path) != in.Cgroup.Path
-		if has := in.Resources; !en.kubeletWrites(&s) && (has.CPUMillicores == 0 || !nested && has.CPUBurstMillicores*100 > has.CPUMillicores*s.BurstPercent/100) {
+		if has := in.Resources; !en.kubeletWrites(&s) &&
+			(has.CPUMillicores == 0 || !nested && has.CPUBurstMillicores*100 > has.CPUMillicores*s.BurstPercent/100) {
 			continue
 		}
 		if err := en.enforceBurst(ctx, in); err != nil {
@@ -88,6 +96,7 @@ func (en *enforcer) enforceBurst(ctx context.Context, in *state.InstanceStatus) 
 	if _, faulted := en.faults.ActiveOn(in.ID); faulted || tx.Closed() || s == nil || s.BurstPercent == 0 {
 		return nil
 	}
+
 	s.nextBurstWrite = time.Now().Add(burstRetryInterval)
 	if !en.kubeletWrites(s) {
 		_, err := en.resizer.setBurst(context.WithoutCancel(ctx), tx, in, s.BurstPercent, true, false)
@@ -96,6 +105,7 @@ func (en *enforcer) enforceBurst(ctx context.Context, in *state.InstanceStatus) 
 	if _, err := en.resizer.setBurst(context.WithoutCancel(ctx), tx, in, 0, false, false); err != nil {
 		return err
 	}
+
 	s.BurstPercent = 0
 	return en.sizes.save()
 }
@@ -110,15 +120,19 @@ const burstRetryInterval = 20 * time.Second
 
 // setBurst writes a CPU burst. If lost is set, it restores only bursts that were cleared, and preserves
 // values that another process set. The caller holds the instance lock and the node lock.
-func (rz *resizer) setBurst(ctx context.Context, tx *writer.Tx, in *state.InstanceStatus, percent int64, lost, dryRun bool) (*writer.Outcome, error) {
+func (rz *resizer) setBurst(
+	ctx context.Context, tx *writer.Tx, in *state.InstanceStatus, percent int64, lost, dryRun bool,
+) (*writer.Outcome, error) {
 	g, err := rz.host.Open(&in.Instance)
 	if err != nil {
 		return nil, reject.Unopened(err)
 	}
+
 	plan, err := g.PlanBurst(percent, ownsParent(&in.Instance))
 	if err != nil {
 		return nil, reject.Refused(fmt.Errorf("set the CPU burst of %q: %w", in.ID, err))
 	}
+
 	var files []change.FileChange
 	for _, b := range plan {
 		if b.Lost || !lost {

@@ -66,7 +66,9 @@ func TestABurstKeepsItsShareOfTheLimit(t *testing.T) {
 func TestABurstEndsWhereKubeletsBeginToWriteLimits(t *testing.T) {
 	f, a, file := bursting(t)
 	in := &f.Result.Instances[0]
-	in.Source, in.PodUID, in.Container = "kubernetes", "u1", "server"
+	in.Source = "kubernetes"
+	in.PodUID = "u1"
+	in.Container = "server"
 	pod := f.Root + "/cgroup/db/cpu.max.burst"
 	fakenode.Write(t, pod, "0\n")
 	fakenode.Write(t, f.Root+"/cgroup/db/cpu.max", "50000 100000\n")
@@ -83,6 +85,7 @@ func TestABurstEndsWhereKubeletsBeginToWriteLimits(t *testing.T) {
 		a.enforcer.EnforceSizes(t.Context(), a.Snapshot())
 		a.enforcer.EnforceBursts(t.Context(), a.Snapshot())
 	}
+
 	require.Equal(t, "0\n0\n", f.Content(t)[file]+f.Content(t)[pod])
 	require.Empty(t, a.sizes.all)
 }

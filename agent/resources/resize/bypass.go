@@ -58,18 +58,25 @@ func (ss *sizeStore) followSpecs() (changed bool) {
 		if s.Spec == nil && !upgraded {
 			continue
 		}
+
 		spec := ss.specLimits(s.PodUID, s.Container)
 		if spec == nil || s.Spec != nil && *spec == *s.Spec {
 			continue
 		}
+
 		was := cmp.Or(s.Spec, spec)
 		if spec.CPUMillicores != was.CPUMillicores {
-			s.CPUMillicores, s.WasCPU = nil, spec.CPUMillicores
+			s.WasCPU = spec.CPUMillicores
+			s.CPUMillicores = nil
 		}
 		if spec.MemoryBytes != was.MemoryBytes {
-			s.MemoryBytes, s.WasMemory, s.MemoryOwed = nil, spec.MemoryBytes, false
+			s.WasMemory = spec.MemoryBytes
+			s.MemoryBytes = nil
+			s.MemoryOwed = false
 		}
-		s.Spec, changed = spec, true
+
+		s.Spec = spec
+		changed = true
 	}
 	return changed
 }

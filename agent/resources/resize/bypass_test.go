@@ -28,7 +28,11 @@ func TestAgentKeepsLimitsThatBypassTheKubelet(t *testing.T) {
 			startContainer := func(path string) (cpuMax string) {
 				f.Result.Instances = nil
 				in := f.AddInstance(t, path, "orders")
-				in.Source, in.Namespace, in.Pod, in.PodUID, in.Container = "kubernetes", "bank", "orders-0", "u1", "db"
+				in.Source = "kubernetes"
+				in.Namespace = "bank"
+				in.Pod = "orders-0"
+				in.PodUID = "u1"
+				in.Container = "db"
 				file := filepath.Join(f.Root, "cgroup", path, "cpu.max")
 				fakenode.Write(t, file, "50000 100000\n")
 				a.discovery.Invalidate()

@@ -47,6 +47,7 @@ func probedCache(in *state.InstanceStatus) *int64 {
 	if a.Cache != nil {
 		return new(a.Cache.Bytes)
 	}
+
 	i := slices.IndexFunc(a.Supplies, func(s state.Supply) bool { return s.Kind == state.SupplyPageCache && s.Limit > 0 })
 	if i < 0 || in.Engine.Traits().Cache != state.MongoDB {
 		return nil
@@ -70,9 +71,11 @@ func lastProbe(in *state.InstanceStatus) time.Time {
 func (cm *cacheMonitor) ReportCaches(next *state.Snapshot) {
 	for i := range next.Instances {
 		in := &next.Instances[i]
-		size, at := probedCache(in), lastProbe(in).Add(-cacheReportLag)
+		size := probedCache(in)
+		at := lastProbe(in).Add(-cacheReportLag)
 		if r := cm.reading(in.ID); size == nil && r.bytes > 0 {
-			size, at = &r.bytes, r.at
+			size = &r.bytes
+			at = r.at
 		}
 
 		in.Resources.CacheBytes = size
@@ -89,7 +92,9 @@ func (cm *cacheMonitor) problem(in *state.InstanceStatus, size int64, at time.Ti
 	if restarted || at.Before(given.at) {
 		return "" // the agent is changing it
 	}
-	limit, setting := in.Resources.MemoryLimitBytes, in.Engine.CacheSetting()
+
+	limit := in.Resources.MemoryLimitBytes
+	setting := in.Engine.CacheSetting()
 	// A resize in progress has given a size that it has not saved yet.
 	reset := saved.Bytes > 0 && size == saved.Was && size != cmp.Or(given.bytes, saved.Actual, saved.Bytes)
 	tooLarge := limit > 0 && size > limit/100*fullCachePercent
@@ -97,10 +102,12 @@ func (cm *cacheMonitor) problem(in *state.InstanceStatus, size int64, at time.Ti
 		huge, _ := cm.keeper.host.ProcessBytes(in.MainPID, "HugetlbPages:")
 		tooLarge = huge == 0 // huge pages do not count toward the memory limit
 	}
+
 	risk := ""
 	if tooLarge {
 		risk = fmt.Sprintf(", so the server can be OOM-killed at its limit of %s", units.Memory(limit))
 	}
+
 	switch {
 	case reset:
 		return fmt.Sprintf("%s was reset from %s to %s, probably by its operator%s: set the new size in the operator's resource",
@@ -125,6 +132,7 @@ func (cm *cacheMonitor) readCaches(ctx context.Context, snap *state.Snapshot) {
 		if saved, restarted := cm.keeper.pending(&in.Instance); saved.Bytes == 0 || restarted || probedCache(in) != nil {
 			continue
 		}
+
 		r := cm.reading(in.ID)
 		if _, faulted := cm.keeper.faults.ActiveOn(in.ID); !faulted && snap.Time.Sub(r.at) >= cacheReadInterval {
 			r = cacheReading{at: time.Now()}
@@ -137,6 +145,7 @@ func (cm *cacheMonitor) readCaches(ctx context.Context, snap *state.Snapshot) {
 		}
 		readings[in.ID] = r
 	}
+
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
 	cm.readings = readings

@@ -75,10 +75,12 @@ func (ck *cacheKeeper) KeepCache(ref string, from, to int64, o FitOptions) (stri
 	if err := servercache.Able(in.Engine); err != nil {
 		return "", reject.Refused(fmt.Errorf("save the cache size of %q: %w", in.ID, err))
 	}
+
 	has, err := ck.host.Stat(&in.Instance)
 	if err != nil {
 		return "", reject.Unopened(err)
 	}
+
 	ck.mu.Lock()
 	defer ck.mu.Unlock()
 	key := cacheKey(&in.Instance)
@@ -89,6 +91,7 @@ func (ck *cacheKeeper) KeepCache(ref string, from, to int64, o FitOptions) (stri
 	if o.DryRun {
 		return in.ID, nil
 	}
+
 	ck.by[key] = savedCache{
 		Was: cmp.Or(before.Was, from), Bytes: to, Limit: has.MemoryLimitBytes, Server: ck.serverOf(&in.Instance), Service: in.PodUID == "",
 		Actual: ck.fitter.lastCache(in.Cgroup.ID).bytes, seen: time.Now(),
@@ -109,6 +112,7 @@ func (ck *cacheKeeper) RestoreCaches(ctx context.Context, snap *state.Snapshot) 
 		if !owed || faulted || in.Err != "" || ctx.Err() != nil || time.Now().Before(c.next) || ck.operations.of(in.ID).open() {
 			continue
 		}
+
 		next := c
 		keep, done, err := ck.restore(ctx, in, c)
 		switch {
@@ -122,7 +126,8 @@ func (ck *cacheKeeper) RestoreCaches(ctx context.Context, snap *state.Snapshot) 
 		case !keep:
 			ck.log.Info("server keeps its configured cache size, which fits its memory limit", "component", "agent", "instance", in.ID)
 		case done:
-			next.Server, next.wait = ck.serverOf(&in.Instance), 0
+			next.Server = ck.serverOf(&in.Instance)
+			next.wait = 0
 			ck.log.Info("cache size restored", "component", "agent", "instance", in.ID, "bytes", c.Bytes)
 		}
 		ck.replaceCache(cacheKey(&in.Instance), c, next, keep || err != nil)
@@ -174,7 +179,8 @@ func (ck *cacheKeeper) path() string { return filepath.Join(ck.host.StateDir(), 
 func (ck *cacheKeeper) load() {
 	all, err := host.LoadState[map[string]savedCache]("the file of cache sizes", ck.path())
 	if err != nil {
-		ck.log.Warn("cannot load the saved cache sizes; restarted servers might keep their configured size", "component", "agent", "err", err)
+		ck.log.Warn("cannot load the saved cache sizes; restarted servers might keep their configured size", "component", "agent",
+			"err", err)
 	}
 	ck.by = map[string]savedCache{}
 	for key, c := range all {
@@ -232,6 +238,7 @@ func (ck *cacheKeeper) restore(ctx context.Context, in *state.InstanceStatus, ke
 	} else if ok {
 		return true, false, nil
 	}
+
 	c, err := ck.read(ctx, &in.Instance)
 	if err != nil {
 		return false, false, err
@@ -239,10 +246,12 @@ func (ck *cacheKeeper) restore(ctx context.Context, in *state.InstanceStatus, ke
 	if c.Bytes == c.Fit(kept.Bytes) {
 		return true, !c.Changing, nil
 	}
+
 	has, err := ck.host.Stat(&in.Instance)
 	if err != nil {
 		return false, false, err
 	}
+
 	limit := cmp.Or(ck.sizes.savedMemory(&in.Instance), has.MemoryLimitBytes)
 	fits := limit >= limitFor(c.Full(has.MemoryInUseBytes, c.Bytes))
 	asBefore := c.Bytes == kept.Was && host.SameMemory(limit, kept.Limit)
@@ -253,6 +262,7 @@ func (ck *cacheKeeper) restore(ctx context.Context, in *state.InstanceStatus, ke
 	if kept.Bytes > c.Bytes && !host.SameMemory(has.MemoryLimitBytes, limit) {
 		return false, false, fmt.Errorf("the cache can grow only after the memory limit of %s is restored", units.Memory(limit))
 	}
+
 	ck.fitter.drop(in.Cgroup.ID) // the last attempt's result applies to the previous server process
 	return fit(Fit{MemoryBytes: limit, CacheBytes: kept.Bytes, Sized: true})
 }
@@ -269,6 +279,7 @@ func (ck *cacheKeeper) forgetCaches(snap *state.Snapshot, now time.Time) {
 			ck.by[key] = c
 		}
 	}
+
 	maps.DeleteFunc(ck.by, func(key string, c savedCache) bool {
 		podGone := !c.Service && now.Sub(c.seen) > podRetention && !ck.sizes.podExists(path.Dir(key))
 		return podGone || now.Sub(c.seen) > serviceRetention

@@ -20,7 +20,8 @@ import (
 func resized(t *testing.T, mib int64) *store {
 	s := newStore(t, true)
 	want := toMemory(mib)
-	want.Cache, want.AtOnce = true, true
+	want.Cache = true
+	want.AtOnce = true
 	_, err := s.ask(want)
 	require.NoError(t, err)
 	require.Equal(t, crdtypes.TargetVerified, s.carry().State)
@@ -33,10 +34,12 @@ func (s *store) restart(limitMiB int64, capacity string) {
 	require.NoError(s.t, os.Rename(s.Root+"/cgroup/db/orders", filepath.Join(s.t.TempDir(), "gone")))
 	s.Result.Instances = nil
 	in := s.AddInstance(s.t, "/db/orders", "orders")
-	in.Engine, in.Ports = was.Engine, was.Ports
+	in.Engine = was.Engine
+	in.Ports = was.Ports
 	fakenode.Write(s.t, s.Root+"/cgroup/db/orders/memory.max", fmt.Sprintln(limitMiB<<20))
 	s.mu.Lock()
-	s.capacity, s.sized = capacity, nil
+	s.capacity = capacity
+	s.sized = nil
 	s.mu.Unlock()
 	s.a.Close()
 	s.start()

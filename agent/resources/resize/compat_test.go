@@ -55,7 +55,8 @@ func TestCompatResizeFiles(t *testing.T) {
 
 // compatAgent has only the stores, and has not loaded them.
 func compatAgent(dir string) *testAgent {
-	h, log := host.New(host.Config{StateDir: dir}), slog.New(slog.DiscardHandler)
+	h := host.New(host.Config{StateDir: dir})
+	log := slog.New(slog.DiscardHandler)
 	return &testAgent{
 		sizes: &sizeStore{host: h, log: log}, caches: &cacheKeeper{host: h, log: log},
 		operations: &operationStore{host: h, log: log, now: time.Now, write: host.WriteState, by: map[string]*Operation{}},

@@ -57,7 +57,9 @@ func (en *enforcer) EnforceSizes(ctx context.Context, snap *state.Snapshot) {
 		if s.lost {
 			reason = "its previous limits were restored by " + en.limitsWrittenBy(&s)
 		}
-		_, err := en.resizer.Restore(ctx, in.ID, cgroup.Size{CPUMillicores: s.CPUMillicores, MemoryBytes: s.MemoryBytes}, Options{PodUID: s.PodUID, AboveRed: s.AboveRed})
+
+		_, err := en.resizer.Restore(ctx, in.ID, cgroup.Size{CPUMillicores: s.CPUMillicores, MemoryBytes: s.MemoryBytes},
+			Options{PodUID: s.PodUID, AboveRed: s.AboveRed})
 		if err != nil {
 			en.log.Warn("cannot reapply the instance's size", "component", "agent", "instance", in.ID, "reason", reason, "err", err)
 			continue
@@ -87,6 +89,7 @@ func (en *enforcer) sizesDue(snap *state.Snapshot, now time.Time) (due []savedSi
 			en.unwatchLimits(s)
 			continue
 		}
+
 		s.Seen = now
 		if en.operations.of(in.ID).open() {
 			continue // the final size is not known yet
@@ -94,6 +97,7 @@ func (en *enforcer) sizesDue(snap *state.Snapshot, now time.Time) (due []savedSi
 		if !en.sizes.enforces(s) {
 			continue // the kubelet might manage the limits now
 		}
+
 		var again savedSize
 		switch {
 		case in.Cgroup.ID != s.CgroupID:
@@ -105,8 +109,10 @@ func (en *enforcer) sizesDue(snap *state.Snapshot, now time.Time) (due []savedSi
 		default:
 			again = en.reverted(s, in, now)
 		}
+
 		if _, owed := en.caches.pending(&in.Instance); owed && shrinks(value(again.MemoryBytes), in.Resources.MemoryLimitBytes) {
-			again.MemoryBytes, s.MemoryOwed = nil, true // the cache must shrink first
+			again.MemoryBytes = nil
+			s.MemoryOwed = true // the cache must shrink first
 		}
 		if (again.CPUMillicores != nil || again.MemoryBytes != nil) && now.After(s.next) {
 			s.wait = min(max(2*s.wait, firstBackoff), lastBackoff)
@@ -114,6 +120,7 @@ func (en *enforcer) sizesDue(snap *state.Snapshot, now time.Time) (due []savedSi
 			due = append(due, again)
 		}
 	}
+
 	en.publishNotes()
 	if changed || len(en.sizes.all) != before {
 		if err := en.sizes.save(); err != nil {
@@ -128,7 +135,8 @@ func (en *enforcer) obsolete(s *savedSize, in *state.InstanceStatus, now time.Ti
 	if s.Service == "" {
 		return now.Sub(s.Seen) > podRetention && !en.sizes.podExists(s.PodUID) || s.bypassEnded(in)
 	}
-	return now.Sub(s.Seen) > serviceRetention || in != nil && in.Cgroup.ID != s.CgroupID && in.Err == "" && s.changed(&in.Resources, en.host.BootID())
+	return now.Sub(s.Seen) > serviceRetention ||
+		in != nil && in.Cgroup.ID != s.CgroupID && in.Err == "" && s.changed(&in.Resources, en.host.BootID())
 }
 
 // reverted returns a copy of s with only the limits that were reset to their original values, for
@@ -141,6 +149,7 @@ func (en *enforcer) reverted(s *savedSize, in *state.InstanceStatus, now time.Ti
 	if in.Err != "" {
 		return none
 	}
+
 	has := in.Resources
 	if _, ok := s.revertedLimits(&has, en.host.BootID()); ok {
 		// The snapshot may be older than the last resize.
@@ -150,27 +159,33 @@ func (en *enforcer) reverted(s *savedSize, in *state.InstanceStatus, now time.Ti
 			return none
 		}
 	}
+
 	lost, ok := s.revertedLimits(&has, en.host.BootID())
 	// A bypassed kubelet has the runtime write the spec's limits again when only a request changes.
 	ok = ok && (s.Spec != nil || !en.watcher.ByOthers(s.key()))
 	switch {
 	case !ok:
-		s.applied, s.lost = s.matches(has.CPUMillicores, has.MemoryLimitBytes), false
+		s.applied = s.matches(has.CPUMillicores, has.MemoryLimitBytes)
+		s.lost = false
 	case s.applied:
-		s.applied, s.lost = false, true
+		s.applied = false
+		s.lost = true
 		if s.conflict.Record(now) {
 			s.why = fmt.Sprintf("%s keeps restoring the previous limits of %q (%d times in %v), so the agent stops enforcing them until %s: find the component responsible and change its configuration",
 				en.limitsWrittenBy(s), in.ID, s.conflict.Count(), writer.ConflictWindow, units.Time(s.conflict.Until()))
 			en.log.Error("size enforcement suspended", "component", "agent", "instance", in.ID, "err", s.why)
 		}
 	}
+
 	if now.Before(s.conflict.Until()) {
 		return none
 	}
+
 	s.why = ""
 	if !s.lost {
 		return none
 	}
+
 	lost.lost = true
 	return lost
 }

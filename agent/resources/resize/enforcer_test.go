@@ -23,8 +23,10 @@ import (
 )
 
 const (
-	formerCPU, formerMemory = "50000 100000\n", "1073741824\n"
-	givenCPU, givenMemory   = "150000 100000\n", "2147483648\n"
+	formerCPU    = "50000 100000\n"
+	formerMemory = "1073741824\n"
+	givenCPU     = "150000 100000\n"
+	givenMemory  = "2147483648\n"
 )
 
 // sizedService is a service that was given another size than its unit has.
@@ -76,6 +78,7 @@ func (s *sizedService) set(t *testing.T, cpu, memory string) (cpuNow, memoryNow 
 		s.a.enforcer.EnforceSizes(t.Context(), s.a.Snapshot())
 		s.a.unitSync.syncUnits(t.Context(), s.a.Snapshot())
 	}
+
 	s.a.tick(t.Context())
 	c, err := os.ReadFile(s.file("cpu.max"))
 	require.NoError(t, err)
@@ -93,10 +96,13 @@ func TestRevertedSizeIsReappliedUntilConflict(t *testing.T) {
 			require.Equal(t, givenCPU+givenMemory, cpu+memory)
 			require.Empty(t, s.a.Snapshot().Unresolved)
 		}
+
 		time.Sleep(time.Minute)
 		cpu, memory := s.set(t, formerCPU, formerMemory)
 		require.Equal(t, formerCPU+formerMemory, cpu+memory)
-		require.Equal(t, []string{`an unknown process keeps restoring the previous limits of "/system.slice/orders.service" (4 times in 10m0s), so the agent stops enforcing them until 2000-01-01 01:04 UTC: find the component responsible and change its configuration`},
+		require.Equal(t, []string{
+			`an unknown process keeps restoring the previous limits of "/system.slice/orders.service" (4 times in 10m0s), so the agent stops enforcing them until 2000-01-01 01:04 UTC: find the component responsible and change its configuration`,
+		},
 			s.a.Snapshot().Unresolved)
 		time.Sleep(writer.MinSuspension)
 		cpu, memory = s.set(t, formerCPU, formerMemory)
@@ -110,7 +116,8 @@ func TestRevertedSizeIsReappliedUntilConflict(t *testing.T) {
 func TestSizeEnforcementIsBounded(t *testing.T) {
 	for seed := range uint64(8) {
 		synctest.Test(t, func(t *testing.T) {
-			s, draw := newSizedService(t), rand.New(rand.NewPCG(seed, 0))
+			s := newSizedService(t)
+			draw := rand.New(rand.NewPCG(seed, 0))
 			var again []time.Time
 			for range 40 {
 				time.Sleep(time.Duration(draw.IntN(10*int(seed+1))) * time.Second)
@@ -118,10 +125,12 @@ func TestSizeEnforcementIsBounded(t *testing.T) {
 				memory := []string{formerMemory, givenMemory, givenMemory, "3221225472\n"}[draw.IntN(4)]
 				cpuNow, memoryNow := s.set(t, cpu, memory)
 				require.True(t, cpuNow == cpu || cpu == formerCPU && cpuNow == givenCPU, "seed %d: %q became %q", seed, cpu, cpuNow)
-				require.True(t, memoryNow == memory || memory == formerMemory && memoryNow == givenMemory, "seed %d: %q became %q", seed, memory, memoryNow)
+				require.True(t, memoryNow == memory || memory == formerMemory && memoryNow == givenMemory, "seed %d: %q became %q", seed,
+					memory, memoryNow)
 				if cpuNow != cpu || memoryNow != memory {
 					again = append(again, time.Now())
 				}
+
 				if n := len(again); n > writer.MaxRewrites {
 					require.GreaterOrEqual(t, again[n-1].Sub(again[n-1-writer.MaxRewrites]), time.Minute, "seed %d", seed)
 				}
@@ -195,7 +204,8 @@ func TestSystemdKeepsTheSizeOfAService(t *testing.T) {
 		fakenode.Write(t, filepath.Join(s.f.Root, "proc/sys/kernel/random/boot_id"), "boot-2\n")
 		capabilities := s.a.capabilities
 		s.a = s.f.agent(t)
-		s.a.unitSync.systemd, s.a.capabilities = s, capabilities
+		s.a.unitSync.systemd = s
+		s.a.capabilities = capabilities
 		require.Equal(t, "120000 100000\n", start(formerCPU, formerMemory), "the node was restarted, and systemd has forgotten")
 		require.Len(t, s.told, 4)
 		require.Equal(t, "70000 100000\n", start("70000 100000\n", givenMemory), "the unit was changed")
@@ -229,7 +239,8 @@ func TestHungSystemdDoesNotBlockOthers(t *testing.T) {
 	var all sync.WaitGroup
 	all.Go(func() { s.a.unitSync.syncUnits(context.Background(), s.a.Snapshot()) })
 	waits := func(users int) {
-		require.Eventually(t, func() bool { return goroutinesIn("(*sizedService).Keep")+goroutinesIn("(*KeyedMutex).Lock") == users }, time.Minute, time.Millisecond)
+		require.Eventually(t, func() bool { return goroutinesIn("(*sizedService).Keep")+goroutinesIn("(*KeyedMutex).Lock") == users },
+			time.Minute, time.Millisecond)
 	}
 	waits(1)
 	all.Go(func() { s.resize(t, 1000) }) // it would be written over

@@ -119,14 +119,18 @@ func (ft *fitter) Fit(ctx context.Context, ref string, want Fit, o FitOptions) (
 	}
 	// Two concurrent resizes would keep canceling each other's attempts.
 	if r := ft.operations.of(in.ID); r.open() && !o.step {
-		return nil, reject.Later(fmt.Errorf("prepare to shrink %q: `mooringctl resize` is already resizing it to %s", in.ID, host.DescribeSize(r.Asked.Size)))
+		return nil, reject.Later(fmt.Errorf("prepare to shrink %q: `mooringctl resize` is already resizing it to %s", in.ID,
+			host.DescribeSize(r.Asked.Size)))
 	}
+
 	if want.MemoryBytes <= 0 || want.CacheBytes < 0 || want.Sized && !o.DryRun && want.CacheBytes == 0 {
-		return nil, reject.Invalid(fmt.Errorf("prepare to shrink %q: a limit of %s with a cache of %s is invalid", in.ID, units.RoundedBytes(want.MemoryBytes, 2), units.RoundedBytes(want.CacheBytes, 2)))
+		return nil, reject.Invalid(fmt.Errorf("prepare to shrink %q: a limit of %s with a cache of %s is invalid", in.ID,
+			units.RoundedBytes(want.MemoryBytes, 2), units.RoundedBytes(want.CacheBytes, 2)))
 	}
 	if want.CacheBytes >= want.MemoryBytes {
 		return nil, reject.Refused(fmt.Errorf("prepare to shrink %q: a cache of %dMi leaves no memory for the rest of the server within a limit of %dMi", in.ID, want.CacheBytes>>20, want.MemoryBytes>>20))
 	}
+
 	g, err := ft.host.Open(&in.Instance)
 	if err != nil {
 		return nil, reject.Unopened(err)
@@ -134,10 +138,12 @@ func (ft *fitter) Fit(ctx context.Context, ref string, want Fit, o FitOptions) (
 	if o.DryRun {
 		return ft.dryRun(ctx, &in.Instance, g, want)
 	}
+
 	f, err := ft.startAttempt(&in.Instance, g, want)
 	if err != nil {
 		return nil, err
 	}
+
 	t := time.NewTimer(fitReplyWait)
 	defer t.Stop()
 	select {
@@ -145,6 +151,7 @@ func (ft *fitter) Fit(ctx context.Context, ref string, want Fit, o FitOptions) (
 	case <-t.C:
 	case <-ctx.Done():
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := f.now
@@ -229,7 +236,8 @@ func (f *fitAttempt) finished() bool {
 func (f *fitAttempt) end(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.err, f.now.Done = err, err == nil
+	f.err = err
+	f.now.Done = err == nil
 }
 
 // dryRun returns the instance's current memory usage, and rejects a target that it cannot reach.
@@ -274,7 +282,8 @@ func (ft *fitter) dryRun(ctx context.Context, in *state.Instance, g *cgroup.Grou
 			// Estimate the usage with a full cache of the new size.
 			has := s.MemoryInUseBytes + s.SwappedBytes
 			more := c.Full(has, want.CacheBytes) - has
-			s.MemoryInUseBytes, s.MemoryUsageBytes = s.MemoryInUseBytes+more, s.MemoryUsageBytes+min(0, more)
+			s.MemoryInUseBytes = s.MemoryInUseBytes + more
+			s.MemoryUsageBytes = s.MemoryUsageBytes + min(0, more)
 		}
 	}
 	if err := cgroup.CheckMemory(s, want.MemoryBytes, false); err != nil {
@@ -303,6 +312,7 @@ func (ft *fitter) startAttempt(in *state.Instance, g *cgroup.Group, want Fit) (*
 	if ft.closed {
 		return nil, reject.ErrClosing
 	}
+
 	was := ft.by[in.Cgroup.ID]
 	sized := time.Time{}
 	switch {
@@ -321,6 +331,7 @@ func (ft *fitter) startAttempt(in *state.Instance, g *cgroup.Group, want Fit) (*
 			return was, nil
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), fitTimeout)
 	f := &fitAttempt{want: want, cancel: cancel, ended: make(chan struct{}), sized: sized, now: Fitting{Instance: in.ID, Step: "begins"}}
 	f.idleTimer = time.AfterFunc(fitIdleTimeout, func() {
@@ -332,6 +343,7 @@ func (ft *fitter) startAttempt(in *state.Instance, g *cgroup.Group, want Fit) (*
 	if ft.by == nil {
 		ft.by = map[uint64]*fitAttempt{}
 	}
+
 	maps.DeleteFunc(ft.by, func(_ uint64, old *fitAttempt) bool { return old.finished() })
 	ft.by[in.Cgroup.ID] = f
 	ft.all.Go(func() {
@@ -341,6 +353,7 @@ func (ft *fitter) startAttempt(in *state.Instance, g *cgroup.Group, want Fit) (*
 		if was != nil {
 			<-was.ended // the previous attempt is finished or canceled
 		}
+
 		err := errors.New("the database driver failed on the server's response")
 		defer func() {
 			_ = recover() // a malformed server response must not crash the agent
@@ -366,13 +379,15 @@ func (ft *fitter) runAttempt(ctx context.Context, f *fitAttempt, in *state.Insta
 			return err
 		}
 	}
+
 	if f.want.Sized && time.Since(f.sized) > cachedFor {
 		s, err := g.Stat()
 		if err != nil {
 			return fmt.Errorf("read cgroup: %w", err)
 		}
 		if s.MemoryLimitBytes > 0 && f.want.CacheBytes >= s.MemoryLimitBytes {
-			return fmt.Errorf("a cache of %dMi does not fit the current memory limit of %dMi", f.want.CacheBytes>>20, s.MemoryLimitBytes>>20)
+			return fmt.Errorf("a cache of %dMi does not fit the current memory limit of %dMi", f.want.CacheBytes>>20,
+				s.MemoryLimitBytes>>20)
 		}
 		if err := ft.sizeCache(ctx, f, in); err != nil {
 			return err
@@ -398,7 +413,8 @@ func (ft *fitter) awaitIdle(ctx context.Context, f *fitAttempt, in *state.Instan
 
 		pause := time.Second
 		if why == "" {
-			why, pause = ft.servers.reportedBackup(ctx, in), backupPeriod // each check is a login
+			why = ft.servers.reportedBackup(ctx, in)
+			pause = backupPeriod // each check is a login
 		}
 		if why == "" {
 			return nil
@@ -437,6 +453,7 @@ func (ft *fitter) sizeCache(ctx context.Context, f *fitAttempt, in *state.Instan
 	if err != nil {
 		return fmt.Errorf("resize the server's cache: %w", err)
 	}
+
 	stop := context.AfterFunc(ctx, func() { _ = server.Abort() })
 	f.update(func(n *Fitting) { n.Step = fmt.Sprintf("resizing the server's cache to %dMi", f.want.CacheBytes>>20) })
 	var c servercache.Cache
@@ -446,6 +463,7 @@ func (ft *fitter) sizeCache(ctx context.Context, f *fitAttempt, in *state.Instan
 			err = f.want.checkEviction(in.Engine, c)
 		}
 	}
+
 	if err == nil {
 		c, err = servercache.Set(ctx, server, in.Engine, f.want.CacheBytes)
 	}
@@ -455,10 +473,13 @@ func (ft *fitter) sizeCache(ctx context.Context, f *fitAttempt, in *state.Instan
 	if err != nil {
 		return err
 	}
+
 	ft.recordCache(in.Cgroup.ID, c.Bytes)
 	ft.log.Info("cache resized", "component", "agent", "instance", in.ID, "bytes", c.Bytes)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.sized, f.now.CacheBytes, f.now.Step = time.Now(), c.Bytes, fmt.Sprintf("the server's cache is %dMi", c.Bytes>>20)
+	f.sized = time.Now()
+	f.now.CacheBytes = c.Bytes
+	f.now.Step = fmt.Sprintf("the server's cache is %dMi", c.Bytes>>20)
 	return nil
 }

@@ -81,7 +81,8 @@ func (f fakeFitter) Fit(ctx context.Context, ref string, want Fit, o FitOptions)
 
 func (f *fixture) agent(t testing.TB) *testAgent {
 	t.Helper()
-	log, dir := slog.New(slog.DiscardHandler), filepath.Join(f.Root, "state")
+	log := slog.New(slog.DiscardHandler)
+	dir := filepath.Join(f.Root, "state")
 	j, err := journal.Open(dir)
 	require.NoError(t, err)
 	a := &testAgent{
@@ -94,7 +95,8 @@ func (f *fixture) agent(t testing.TB) *testAgent {
 	if f.API != nil {
 		api = f.API
 	}
-	a.host, a.kubelet = h, kubelet.NewMonitor(h, api, log)
+	a.host = h
+	a.kubelet = kubelet.NewMonitor(h, api, log)
 	a.writer = writer.New(h, cmp.Or[executor.Journal](f.journal, j), f.Files, log)
 	records, err := j.Records()
 	require.NoError(t, err)
@@ -104,7 +106,8 @@ func (f *fixture) agent(t testing.TB) *testAgent {
 	}
 	require.NoError(t, a.writer.Recover(interrupted))
 
-	runtime, profiles := cri.New(cri.Off, "", f.Root, log), admission.OpenProfiles(dir, log)
+	runtime := cri.New(cri.Off, "", f.Root, log)
+	profiles := admission.OpenProfiles(dir, log)
 	a.capacity = admission.NewLedger(admission.Config{
 		Host: h, Snapshots: a.snapshots, Writer: a.writer, Policy: policy.Open(h, nil, &a.cfg.Pool, log), Profiles: profiles,
 		Placements: fakenode.NoPlacements{}, Log: log,
@@ -115,8 +118,12 @@ func (f *fixture) agent(t testing.TB) *testAgent {
 		Profiles: profiles, Faults: a.faults, Logins: activeprobe.New(nil, nil), Statements: a, History: a,
 		MemoryLowered: func(string) time.Time { return time.Time{} },
 	})
-	a.sizes, a.operations, a.servers, a.caches = a.resizer.sizes, a.resizer.operations, a.resizer.servers, a.cacheKeeper
-	a.fit, a.stepper.fitter = a.Fit, fakeFitter{a.fitter, a}
+	a.sizes = a.resizer.sizes
+	a.operations = a.resizer.operations
+	a.servers = a.resizer.servers
+	a.caches = a.cacheKeeper
+	a.stepper.fitter = fakeFitter{a.fitter, a}
+	a.fit = a.Fit
 	a.resources = collect.NewResources(h, a.kubelet, fakenode.NoPlacements{}, 5*time.Second)
 	t.Cleanup(a.Close)
 	a.tick(t.Context())
@@ -177,7 +184,9 @@ type suffering struct {
 
 func (s *suffering) look() {
 	const turn = time.Second
-	s.next.Operations = []state.Operation{{Name: "select", Count: s.next.Operations[0].Count + 100, Sum: s.next.Operations[0].Sum + 100*s.mean}}
+	s.next.Operations = []state.Operation{
+		{Name: "select", Count: s.next.Operations[0].Count + 100, Sum: s.next.Operations[0].Sum + 100*s.mean},
+	}
 	some := s.next.Usage.Group.Pressure.Memory.Some + time.Duration(s.pressure*float64(turn))
 	s.next.Usage = &state.Usage{Group: &state.GroupUsage{Pressure: &state.Pressure{Memory: state.Stall{Some: some}}}}
 	s.snapshots.Publish(&state.Snapshot{Time: time.Now(), Instances: []state.InstanceStatus{s.next}})
@@ -198,6 +207,7 @@ func (f *fixture) limits(t *testing.T) (cpu, memory string) {
 func (f *fixture) inCluster(t *testing.T, a *testAgent, api fakenode.APIServer) *testAgent {
 	t.Helper()
 	a.Close()
-	f.API, f.Pods = &api, &fakenode.Pods{}
+	f.API = &api
+	f.Pods = &fakenode.Pods{}
 	return f.agent(t)
 }

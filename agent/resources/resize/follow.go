@@ -23,6 +23,7 @@ func (si *serverInspector) ownLimit(ctx context.Context, in *state.Instance) (se
 	if sizing.MemoryDelay == 0 || !si.canLogIn(in) {
 		return assumed, false
 	}
+
 	server, err := si.session(ctx, in)
 	if err != nil {
 		return assumed, false
@@ -47,6 +48,7 @@ func (ft *fitter) awaitFollowed(ctx context.Context, f *fitAttempt, in *state.In
 	if delay == 0 || !shrinks(f.want.MemoryBytes, limit) {
 		return nil
 	}
+
 	for {
 		own, known := ft.servers.ownLimit(ctx, in)
 		waited := time.Since(ft.memoryLowered(in.ID))
@@ -57,6 +59,7 @@ func (ft *fitter) awaitFollowed(ctx context.Context, f *fitAttempt, in *state.In
 			return fmt.Errorf("the server still allows itself %dMi at a limit of %dMi, so it does not follow its cgroup: "+
 				"restart it with the lower limit", own.Bytes>>20, limit>>20)
 		}
+
 		f.update(func(n *Fitting) {
 			n.Step = fmt.Sprintf("waiting for the server to notice its limit of %dMi", limit>>20)
 		})

@@ -17,7 +17,10 @@ import (
 )
 
 // The weights of 4 and 8 CPUs.
-const specWeight, grownWeight = "157", "313"
+const (
+	specWeight  = "157"
+	grownWeight = "313"
+)
 
 // guaranteedPod is crunPod with a limit and a request of 4 CPUs.
 func guaranteedPod(t *testing.T, kubeletResizes bool) (*fixture, *testAgent, []string) {
@@ -26,7 +29,9 @@ func guaranteedPod(t *testing.T, kubeletResizes bool) (*fixture, *testAgent, []s
 		fakenode.Write(t, dir+"/cpu.max", "400000 100000")
 		fakenode.Write(t, dir+"/cpu.weight", specWeight)
 	}
-	f.API.ServesResize, f.API.Kubelet = &kubeletResizes, "v1.35.2"
+
+	f.API.ServesResize = &kubeletResizes
+	f.API.Kubelet = "v1.35.2"
 	a.sizes.pods = func() []discovery.Running {
 		return []discovery.Running{{UID: "u1", Limits: func(string) (int64, int64) { return 4000, 1 << 30 }}}
 	}
@@ -98,12 +103,14 @@ func TestDecreaseCountsTheVolumesOfAnEarlierContainer(t *testing.T) {
 	for _, dir := range dirs[1:] {
 		fakenode.Write(t, dir+"/memory.stat", fmt.Sprintln("anon", 4<<20))
 	}
+
 	_, byAgent := a.Resize(t.Context(), "orders", memorySize(400<<20), Options{})
 	_, forKubelet := a.Fit(t.Context(), "orders", Fit{MemoryBytes: 400 << 20}, FitOptions{DryRun: true})
 	for _, err := range []error{byAgent, forKubelet} {
 		require.ErrorIs(t, err, reject.ErrRefused)
 		require.ErrorContains(t, err, "500Mi of it in the pod's memory-backed volumes")
 	}
+
 	_, err := a.Resize(t.Context(), "orders", memorySize(600<<20), Options{DryRun: true})
 	require.NoError(t, err)
 }
@@ -118,6 +125,7 @@ func TestSizeReturnsAfterARebootThatReusesTheCgroupID(t *testing.T) {
 	for _, dir := range dirs {
 		fakenode.Write(t, dir+"/memory.max", fmt.Sprint(1<<30))
 	}
+
 	a = f.agent(t)
 	a.EnforceSizes(t.Context(), a.Snapshot())
 	for _, dir := range dirs {
@@ -151,7 +159,8 @@ func TestCacheIsComparedWithItsSizeAndItsLimit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := resized(t, c.limit)
 			s.mu.Lock()
-			s.capacity, s.sized = c.capacity, nil
+			s.capacity = c.capacity
+			s.sized = nil
 			s.mu.Unlock()
 			s.a.tick(t.Context())
 			snap := *s.a.Snapshot()

@@ -40,7 +40,10 @@ func TestReclaimPrecedesTheLimit(t *testing.T) {
 	require.Equal(t, "805306368\n", memory)
 
 	// A server may go on reading, and what was given to it is taken back all the same.
-	_, _, err = c.a.stepper.Start(t.Context(), "r2", "orders", Spec{Size: toMemory(2048).Size, Soak: &crdtypes.Soak{Duration: "10m", Limits: []crdtypes.GuardLimit{{MaxThrottled: "10%"}}}}, Options{})
+	_, _, err = c.a.stepper.Start(t.Context(), "r2", "orders", Spec{
+		Size: toMemory(2048).Size,
+		Soak: &crdtypes.Soak{Duration: "10m", Limits: []crdtypes.GuardLimit{{MaxThrottled: "10%"}}},
+	}, Options{})
 	require.NoError(t, err)
 	c.look()
 	_, _, err = c.a.stepper.Abort("orders")
@@ -109,7 +112,9 @@ func TestMemoryShrinkRollsBackOnSlowdown(t *testing.T) {
 				steps := c.measured(id, since, until)
 				for i := range steps {
 					f := steps[i].Figures
-					f[measure.Rate], f[measure.P99], f[measure.Waiting+"memory"] = 100, 0.01, 0
+					f[measure.Rate] = 100
+					f[measure.P99] = 0.01
+					f[measure.Waiting+"memory"] = 0
 					if steps[i].Start.After(began.Add(time.Minute)) {
 						f[suffers.figure] = suffers.is
 					}
@@ -128,6 +133,7 @@ func TestMemoryShrinkRollsBackOnSlowdown(t *testing.T) {
 			require.Equal(t, "1073741824\n", memory)
 		})
 	}
+
 	t.Run("who bears it keeps it", func(t *testing.T) {
 		c := newCarried(t)
 		_, err := c.ask(toMemory(768))

@@ -90,7 +90,8 @@ func (r *Operation) open() bool { return r != nil && r.Ended.IsZero() }
 // copy returns a copy that is safe to modify.
 func (r *Operation) copy() *Operation {
 	c := *r
-	c.Limits, c.Done = slices.Clone(r.Limits), slices.Clip(r.Done)
+	c.Limits = slices.Clone(r.Limits)
+	c.Done = slices.Clip(r.Done)
 	return &c
 }
 
@@ -148,7 +149,8 @@ func (r *Operation) cacheFor(limit int64) int64 {
 // apply. The original size is compared by its limits, because the effective size of an unlimited
 // instance changes when it is pinned.
 func (r *Operation) expectsSize(has, limits cgroup.Size) bool {
-	cpu, memory := false, false // a rollback restores CPU and memory separately
+	cpu := false
+	memory := false // a rollback restores CPU and memory separately
 	known := func(has, s cgroup.Size) {
 		cpu = cpu || hasSize(has, cgroup.Size{CPUMillicores: s.CPUMillicores})
 		memory = memory || hasSize(has, cgroup.Size{MemoryBytes: s.MemoryBytes})
@@ -202,17 +204,20 @@ func (r *Operation) percent(now time.Time) int {
 	case crdtypes.TargetRollingBack, crdtypes.TargetFailed:
 		return r.Percent
 	}
+
 	var behind, all time.Duration
 	for has, last := r.Was, false; !last; {
 		to := r.nextSize(has)
 		last = equalSize(to, r.Asked.Size)
-		fit, watch := time.Duration(0), time.Duration(0)
+		fit := time.Duration(0)
+		watch := time.Duration(0)
 		if (r.CacheWas > 0 || r.lowersMemory()) && all == 0 {
 			fit = cacheResizeEstimate
 		}
 		if r.lowersCPU() {
 			watch = guard.StepEstimate
 		}
+
 		if r.MemoryStep > 0 {
 			watch = guard.MemoryStepEstimate
 		}
@@ -225,7 +230,9 @@ func (r *Operation) percent(now time.Time) int {
 				behind = all + fit + min(watch, now.Sub(r.Since))
 			}
 		}
-		all, has = all+fit+watch, to
+
+		all = all + fit + watch
+		has = to
 	}
 	return max(r.Percent, min(99, int(100*behind/max(all, 1))))
 }

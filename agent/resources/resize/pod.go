@@ -22,6 +22,7 @@ func (rz *resizer) checkSystemd(in *state.InstanceStatus, want cgroup.Size, o Op
 		!rz.writer.Units().Manages(&in.Instance) || rz.kubelet.LimitsWriter() == kubelet.WriterKubelet && !o.BypassKubelet {
 		return nil
 	}
+
 	err := rz.writer.Units().CheckGrowth()
 	switch {
 	case err == nil:
@@ -42,6 +43,7 @@ func (en *enforcer) EnforcePodLimits(ctx context.Context, snap *state.Snapshot) 
 		if !en.sizes.enforces(s) {
 			continue
 		}
+
 		in := s.find(snap)
 		if in == nil || in.Err != "" || in.Cgroup.ID != s.CgroupID || !ownsParent(&in.Instance) || time.Now().Before(s.podRetry) {
 			continue
@@ -55,10 +57,12 @@ func (en *enforcer) EnforcePodLimits(ctx context.Context, snap *state.Snapshot) 
 				s.Sidecars = sidecarShare(g, cgroup.Amount{CPUMillicores: s.WasCPU, MemoryBytes: s.WasMemory})
 			}
 		}
+
 		if s.Sidecars != nil {
 			due = append(due, *s)
 		}
 	}
+
 	tx.Unlock()
 	for _, s := range due {
 		in := s.find(snap)
@@ -70,6 +74,7 @@ func (en *enforcer) EnforcePodLimits(ctx context.Context, snap *state.Snapshot) 
 		if files, err := en.planPodLimits(&s, in); err == nil && len(files) == 0 {
 			continue
 		}
+
 		if err := en.repairPodLimits(ctx, in); err != nil {
 			en.log.Warn("cannot raise the pod's limits to those of its container", "component", "agent", "instance", in.ID, "err", err)
 		}
@@ -82,14 +87,17 @@ func (en *enforcer) restoreRequest(ctx context.Context, s *savedSize, in *state.
 	if _, faulted := en.faults.ActiveOn(in.ID); faulted || s.Spec == nil || in.Resources.CPUMillicores == s.Spec.CPUMillicores {
 		return nil
 	}
+
 	g, err := en.host.Open(&in.Instance)
 	if err != nil {
 		return nil // the container has ended
 	}
+
 	files, shares, err := g.PlanRequestWeights(in.Resources.CPUMillicores, s.Spec.CPUMillicores)
 	if err == nil && len(files) == 0 || errors.Is(err, cgroup.ErrGone) {
 		return nil
 	}
+
 	var unsent error
 	send := func(ctx context.Context, id string, at cri.Place, l cri.Limits) error {
 		l.CPUShares = shares
@@ -99,6 +107,7 @@ func (en *enforcer) restoreRequest(ctx context.Context, s *savedSize, in *state.
 	if err == nil {
 		err = en.resizer.runtimeSync.Sync(ctx, &in.Instance, false, send)
 	}
+
 	tx := en.writer.LockInstance(in.ID)
 	defer tx.Unlock()
 	if err = errors.Join(err, unsent); err == nil && !tx.Closed() {
@@ -137,10 +146,12 @@ func (en *enforcer) repairPodLimits(ctx context.Context, in *state.InstanceStatu
 	if tx.Closed() || s == nil || s.Sidecars == nil {
 		return nil
 	}
+
 	files, err := en.planPodLimits(s, in)
 	if err == nil && len(files) > 0 {
 		err = tx.Repair(context.WithoutCancel(ctx), in.ID, files)
 	}
+
 	s.podRetry = time.Now().Add(firstBackoff)
 	if err != nil {
 		s.podRetry = time.Now().Add(writer.RetryInterval)

@@ -23,9 +23,12 @@ func crunPod(t *testing.T) (*fixture, *testAgent, []string) {
 	for _, path := range []string{pod, scope, scope + "/container"} {
 		f.Result.Instances = nil
 		in := f.AddInstance(t, path, "orders")
-		in.Source, in.PodUID, in.Container = "kubernetes", "u1", "db"
+		in.Source = "kubernetes"
+		in.PodUID = "u1"
+		in.Container = "db"
 		dirs = append(dirs, filepath.Join(f.Root, "cgroup", path))
 	}
+
 	f.API = &fakenode.APIServer{ServesResize: new(false)}
 	return f, f.agent(t), dirs
 }

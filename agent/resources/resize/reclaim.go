@@ -38,15 +38,18 @@ func (ft *fitter) reclaimPageCache(ctx context.Context, f *fitAttempt, in *state
 	if err := ft.reclaimTo(ctx, f, in, g, f.want.MemoryBytes); err != nil || !ownsParent(in) {
 		return err
 	}
+
 	pod, err := ft.servers.openPod(in)
 	if err != nil {
 		return fmt.Errorf("open the pod's cgroup: %w", err)
 	}
+
 	own, errOwn := g.Stat()
 	all, errPod := pod.Stat()
 	if err := errors.Join(errOwn, errPod); err != nil {
 		return fmt.Errorf("read cgroup: %w", err)
 	}
+
 	decrease := own.MemoryLimitBytes - f.want.MemoryBytes
 	if decrease <= 0 || all.MemoryLimitBytes < own.MemoryLimitBytes {
 		return nil
@@ -59,18 +62,21 @@ func (ft *fitter) reclaimPageCache(ctx context.Context, f *fitAttempt, in *state
 // the reclaimed pages.
 func (ft *fitter) reclaimTo(ctx context.Context, f *fitAttempt, in *state.Instance, g *cgroup.Group, limit int64) error {
 	spare := max(limit/32, 2<<20)
-	began, backpressure := time.Now(), ft.snapshots.Backpressure(in.ID, ft.log)
+	began := time.Now()
+	backpressure := ft.snapshots.Backpressure(in.ID, ft.log)
 	t := reclaimer{group: g, reclaim: ft.reclaim, step: maxReclaimStep}
 	for {
 		s, err := g.Stat()
 		if err != nil {
 			return fmt.Errorf("read cgroup: %w", err)
 		}
+
 		over := s.MemoryUsageBytes - (limit - spare)
 		f.update(func(n *Fitting) { n.MemoryBytes = s.MemoryUsageBytes })
 		if over <= 0 || s.MemoryLimitBytes > 0 && limit >= s.MemoryLimitBytes {
 			return nil
 		}
+
 		rest := 500 * time.Millisecond
 		if err := cgroup.CheckMemory(s, limit, false); err != nil {
 			// A server releases memory with some delay after its cache shrinks.
@@ -91,6 +97,7 @@ func (ft *fitter) reclaimTo(ctx context.Context, f *fitAttempt, in *state.Instan
 				f.update(func(n *Fitting) { n.Step = err.Error() })
 				return nil
 			}
+
 			if err != nil {
 				return err
 			}
@@ -99,6 +106,7 @@ func (ft *fitter) reclaimTo(ctx context.Context, f *fitAttempt, in *state.Instan
 			}
 			backpressure.Wait(ctx)
 		}
+
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("reclaim stopped %dMi above the target: %w", over>>20, context.Cause(ctx))
@@ -111,28 +119,36 @@ func (ft *fitter) reclaimTo(ctx context.Context, f *fitAttempt, in *state.Instan
 // before the next step.
 func (t *reclaimer) reclaimNext(over, charged int64) (rest time.Duration, err error) {
 	if t.minUsage == 0 || charged < t.minUsage {
-		t.minUsage, t.lastProgress = charged, time.Now()
+		t.minUsage = charged
+		t.lastProgress = time.Now()
 	}
+
 	readBack, err := t.group.Refaulted()
 	if err != nil {
 		return 0, err
 	}
+
 	suffers := readBack-t.refaulted > t.reclaimed/10 && t.reclaimed > 0
 	if suffers {
 		t.step = max(t.step/2, minReclaimStep)
 	}
+
 	took, stalled, err := t.reclaimStep(min(over, t.step))
 	if err != nil {
 		return 0, err
 	}
 	if stalled > took/10 {
-		t.step, suffers = max(t.step/2, minReclaimStep), true
+		t.step = max(t.step/2, minReclaimStep)
+		suffers = true
 	}
+
 	after, err := t.group.Stat()
 	if err != nil {
 		return 0, fmt.Errorf("read cgroup: %w", err)
 	}
-	t.reclaimed, t.refaulted = charged-after.MemoryUsageBytes, readBack
+
+	t.reclaimed = charged - after.MemoryUsageBytes
+	t.refaulted = readBack
 	rest = max(took, 20*time.Millisecond)
 	if suffers {
 		rest *= 4

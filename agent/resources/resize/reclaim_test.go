@@ -37,14 +37,18 @@ type cached struct {
 func (c *cached) write() {
 	fakenode.Write(c.t, c.dir+"/memory.current", fmt.Sprintln(c.charged))
 	fakenode.Write(c.t, c.dir+"/memory.stat", fmt.Sprintf("anon 209715200\nworkingset_refault_file %d\n", c.readBack/4096))
-	fakenode.Write(c.t, c.dir+"/memory.pressure", fmt.Sprintf("some avg10=0.00 avg60=0.00 avg300=0.00 total=%d\n", c.stalled.Microseconds()))
+	fakenode.Write(c.t, c.dir+"/memory.pressure",
+		fmt.Sprintf("some avg10=0.00 avg60=0.00 avg300=0.00 total=%d\n", c.stalled.Microseconds()))
 }
 
 func (c *cached) reclaim(_ *cgroup.Group, bytes int64, _ time.Duration) error {
-	c.asked, c.at = append(c.asked, bytes>>20), append(c.at, time.Now())
+	c.asked = append(c.asked, bytes>>20)
+	c.at = append(c.at, time.Now())
 	time.Sleep(10 * time.Millisecond)
 	again := int64(c.back * float64(bytes))
-	c.charged, c.readBack, c.stalled = c.charged-bytes, c.readBack+again, c.stalled+c.stalls
+	c.charged = c.charged - bytes
+	c.readBack = c.readBack + again
+	c.stalled = c.stalled + c.stalls
 	c.write()
 	time.AfterFunc(10*time.Millisecond, func() { c.charged += again; c.write() })
 	return nil
@@ -66,20 +70,24 @@ func TestReclaimAdaptsToServerLatency(t *testing.T) {
 			require.Equal(t, []int64{64, 32, 16, 8, 4, 4}, c.asked[:6])
 		}},
 		"that reads all of it again": {cached: cached{back: 1}, check: func(t *testing.T, c *cached, took time.Duration, err error) {
-			require.ErrorContains(t, err, "the server refills the page cache as fast as it is reclaimed: memory usage is 900Mi, and the target is 512Mi")
+			require.ErrorContains(t, err,
+				"the server refills the page cache as fast as it is reclaimed: memory usage is 900Mi, and the target is 512Mi")
 			require.InDelta(t, reclaimProgressTimeout, took, float64(time.Second))
 		}},
-		"that waits for memory": {cached: cached{stalls: 5 * time.Millisecond}, check: func(t *testing.T, c *cached, _ time.Duration, err error) {
-			require.NoError(t, err)
-			require.Equal(t, []int64{64, 32, 16, 8, 4, 4}, c.asked[:6])
-		}},
+		"that waits for memory": {cached: cached{stalls: 5 * time.Millisecond},
+			check: func(t *testing.T, c *cached, _ time.Duration, err error) {
+				require.NoError(t, err)
+				require.Equal(t, []int64{64, 32, 16, 8, 4, 4}, c.asked[:6])
+			}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFixture(t)
 				in := f.AddInstance(t, "/db/orders", "orders")
 				c := tt.cached
-				c.t, c.dir, c.charged = t, f.Root+"/cgroup/db/orders", 900<<20
+				c.t = t
+				c.dir = f.Root + "/cgroup/db/orders"
+				c.charged = 900 << 20
 				c.write()
 				a := f.agent(t)
 				a.fitter.reclaim = c.reclaim
@@ -105,17 +113,21 @@ func TestReclaimHasADeadline(t *testing.T) {
 				if seed == 5 {
 					f.AddChild(t, "server", "redis-rdb-bgsave")
 				}
+
 				c := &cached{t: t, dir: f.Root + "/cgroup/db/orders", charged: 900 << 20}
-				c.back, c.stalls = []float64{0, 0.5, 1}[seed%3], time.Duration(draw.IntN(20))*time.Millisecond
+				c.back = []float64{0, 0.5, 1}[seed%3]
+				c.stalls = time.Duration(draw.IntN(20)) * time.Millisecond
 				c.write()
 				a := f.agent(t)
 				a.fitter.reclaim = c.reclaim
-				began, want := time.Now(), Fit{MemoryBytes: int64(300+draw.IntN(500)) << 20}
+				began := time.Now()
+				want := Fit{MemoryBytes: int64(300+draw.IntN(500)) << 20}
 				now, err := a.Fit(t.Context(), "orders", want, FitOptions{})
 				for err == nil && !now.Done {
 					require.Less(t, time.Since(began), fitTimeout+time.Minute, now.Step)
 					now, err = a.Fit(t.Context(), "orders", want, FitOptions{})
 				}
+
 				synctest.Wait()
 				require.True(t, err != nil || c.charged <= want.MemoryBytes, "%+v", now)
 				t.Logf("%v: %d MiB, %v", time.Since(began), c.charged>>20, err)
@@ -132,7 +144,11 @@ func TestPageCacheIsLeftAloneWhileStatementsTakeLong(t *testing.T) {
 		c.write()
 		s := &suffering{testAgent: f.agent(t), mean: 2 * time.Millisecond}
 		s.fitter.reclaim = c.reclaim
-		s.next = state.InstanceStatus{Instance: *in, Operations: make([]state.Operation, 1), Usage: &state.Usage{Group: &state.GroupUsage{Pressure: &state.Pressure{}}}}
+		s.next = state.InstanceStatus{
+			Instance:   *in,
+			Operations: make([]state.Operation, 1),
+			Usage:      &state.Usage{Group: &state.GroupUsage{Pressure: &state.Pressure{}}},
+		}
 		s.look()
 		g, err := s.host.Open(in)
 		require.NoError(t, err)
@@ -153,6 +169,7 @@ func TestPageCacheIsLeftAloneWhileStatementsTakeLong(t *testing.T) {
 			s.look()
 			time.Sleep(time.Second)
 		}
+
 		require.NoError(t, <-ended)
 		require.Greater(t, len(c.asked), steps)
 	})
@@ -197,7 +214,8 @@ func TestReclaimFallsBackToATemporaryLimit(t *testing.T) {
 		writes := 0
 		f.Files.Write = func(fd int, file, value string) error {
 			if to := fakenode.LimitOf(value); to < c.charged {
-				c.asked, c.charged = append(c.asked, (c.charged-to)>>20), to
+				c.asked = append(c.asked, (c.charged-to)>>20)
+				c.charged = to
 				c.write()
 			}
 			err := fakecgroup.Write(fd, file, value)

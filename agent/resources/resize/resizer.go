@@ -59,7 +59,8 @@ type resizer struct {
 
 // Restore is Resize for a saved size. It skips the capacity checks, and a limit of 0 removes the limit.
 func (rz *resizer) Restore(ctx context.Context, ref string, size cgroup.Size, o Options) (*writer.Outcome, error) {
-	o.GivesBack, o.saved = true, true
+	o.GivesBack = true
+	o.saved = true
 	return rz.Resize(ctx, ref, size, o)
 }
 
@@ -70,6 +71,7 @@ func (rz *resizer) Resize(ctx context.Context, ref string, want cgroup.Size, o O
 			return nil, err
 		}
 	}
+
 	var full string
 	if snap, in, err := rz.snapshots.Target(ref, o.PodUID); err == nil && !o.Force && restrictsMemory(snap, want) {
 		full, err = rz.servers.checkServerNow(ctx, &in.Instance, *want.MemoryBytes, o)
@@ -77,6 +79,7 @@ func (rz *resizer) Resize(ctx context.Context, ref string, want cgroup.Size, o O
 			return nil, fmt.Errorf("resize %q: %w", in.ID, err)
 		}
 	}
+
 	out, err := rz.apply(ctx, ref, want, o)
 	if err == nil && o.DryRun && full != "" {
 		out.Reasons = append(out.Reasons, full)
@@ -109,10 +112,12 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 	if tx.Closed() {
 		return nil, reject.ErrClosing
 	}
+
 	ctx, err := reject.IfCanceled(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	snap, in, err := rz.snapshots.Target(ref, o.PodUID)
 	if err != nil {
 		return nil, err
@@ -123,6 +128,7 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 	if err := rz.operations.checkIdle(&in.Instance, o); err != nil {
 		return nil, err
 	}
+
 	if err := rz.checkOwner(&in.Instance, o); err != nil {
 		return nil, err
 	}
@@ -132,14 +138,17 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 	if c := want.CPUMillicores; c != nil && *c != in.Resources.CPUMillicores && rz.writer.Units().Manages(&in.Instance) {
 		want.CPUMillicores = new(cgroup.RoundCPU(*c))
 	}
+
 	growth := admission.GrowthOptions{AboveRed: o.AboveRed, GivesBack: o.GivesBack, Unlimited: o.saved}
 	if err := rz.capacity.CheckGrowth(snap, in, want, growth); err != nil {
 		return nil, err
 	}
+
 	g, err := rz.host.Open(&in.Instance)
 	if err != nil {
 		return nil, reject.Unopened(err)
 	}
+
 	stat, err := rz.servers.statFor(&in.Instance, g, value(want.MemoryBytes))
 	if err != nil {
 		return nil, fmt.Errorf("read cgroup of %q: %w", in.ID, err)
@@ -147,11 +156,13 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 	if o.step && !rz.operations.hasExpectedSize(snap.Nodes, in.ID, stat) {
 		return nil, reject.Later(fmt.Errorf("resize %q: another process changed its limits concurrently", in.ID))
 	}
-	if c := want.CPUMillicores; c != nil && !host.SameCPU(stat.CPUMillicores, *c) && rz.kubelet.InPod(&in.Instance) && !o.Raw && !o.GivesBack {
+	if c := want.CPUMillicores; c != nil && !host.SameCPU(stat.CPUMillicores, *c) && rz.kubelet.InPod(&in.Instance) && !o.Raw &&
+		!o.GivesBack {
 		if err := rz.kubelet.State().CheckCPUResize(host.ResourcesOf(stat).CPUs, rz.kubelet.Assignments); err != nil {
 			return nil, reject.Refused(fmt.Errorf("resize %q: %w", in.ID, err))
 		}
 	}
+
 	if want.MemoryBytes != nil {
 		if err := cgroup.CheckMemory(stat, *want.MemoryBytes, o.Force); err != nil {
 			return nil, reject.Refused(fmt.Errorf("resize %q: %w", in.ID, err))
@@ -162,7 +173,9 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 			}
 		}
 	}
-	want.Parents, want.KeepWeight = ownsParent(&in.Instance), rz.kubelet.MayReport(kubelet.ContainerWeight)
+
+	want.Parents = ownsParent(&in.Instance)
+	want.KeepWeight = rz.kubelet.MayReport(kubelet.ContainerWeight)
 	want.KeepHigh = !rz.kubelet.InPod(&in.Instance) // the unit file of a service sets it
 	files, err := g.PlanResize(stat, want)
 	if err != nil {
@@ -173,17 +186,21 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 			return nil, err
 		}
 	}
+
 	var sidecars *cgroup.Amount
 	if want.Parents && rz.sizes.of(&in.Instance) == nil { // the pod still has its original limits
 		sidecars = sidecarShare(g, cgroup.Amount{CPUMillicores: stat.CPUMillicores, MemoryBytes: stat.MemoryLimitBytes})
 	}
+
 	now := *in
 	now.Resources = host.ResourcesOf(stat)
 	out, err := tx.Apply(ctx, "resize", &now, tx.WithInterrupted(files, &in.Instance, want), o.DryRun)
 	if err != nil {
 		return nil, err
 	}
-	now.Resources.UsableMillicores, now.Resources.CacheBytes = in.Resources.UsableMillicores, in.Resources.CacheBytes
+
+	now.Resources.UsableMillicores = in.Resources.UsableMillicores
+	now.Resources.CacheBytes = in.Resources.CacheBytes
 	if !o.GivesBack {
 		out.Reasons = append(out.Reasons, unusedGrowth(&now, g, want, o)...)
 	}
@@ -193,6 +210,7 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 		}
 		return out, nil
 	}
+
 	err = rz.sizes.record(&in.Instance, stat, want, o)
 	if s := rz.sizes.of(&in.Instance); s != nil && sidecars != nil {
 		s.Sidecars = sidecars
@@ -206,13 +224,15 @@ func (rz *resizer) apply(ctx context.Context, ref string, want cgroup.Size, o Op
 
 // unusedGrowth says which parts of a new size the server will not use. in has the limits from before the resize.
 func unusedGrowth(in *state.InstanceStatus, g *cgroup.Group, want cgroup.Size, o Options) []string {
-	sizing, memory := in.Engine.Sizing(), value(want.MemoryBytes)
+	sizing := in.Engine.Sizing()
+	memory := value(want.MemoryBytes)
 	notes := sizing.Unused(in.Resources, value(want.CPUMillicores), memory)
 	if !o.withCache {
 		notes = append(notes, in.Engine.FixedCache(in.Resources, memory)...)
 	}
 	if high, _ := g.MemoryHigh(); want.KeepHigh && high > 0 && memory > max(high, in.Resources.MemoryLimitBytes) {
-		notes = append(notes, fmt.Sprintf("the kernel still throttles the server from %s: raise MemoryHigh in its unit", units.Memory(high)))
+		notes = append(notes,
+			fmt.Sprintf("the kernel still throttles the server from %s: raise MemoryHigh in its unit", units.Memory(high)))
 	}
 	return notes
 }
@@ -228,10 +248,12 @@ func (rz *resizer) checkOwner(in *state.Instance, o Options) error {
 		_, err := rz.sizes.bypassedSpec(in, o)
 		return err
 	}
+
 	pod := in.Namespace + "/" + in.Pod
 	if in.Pod == "" {
 		pod = in.ID
 	}
+
 	switch rz.kubelet.LimitsWriter() {
 	case kubelet.WriterAgent:
 		return nil

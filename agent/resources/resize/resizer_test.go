@@ -22,7 +22,8 @@ func TestUnexpectedParentCgroupIsNotResized(t *testing.T) {
 		return "/system.slice/kubepods-pod" + uid + ".slice:cri-containerd:" + strings.Repeat("ab", 32)
 	}
 	in := f.AddInstance(t, at("u1"), "orders")
-	in.Source, in.PodUID = "kubernetes", "u1"
+	in.Source = "kubernetes"
+	in.PodUID = "u1"
 	a := f.agent(t)
 	require.Nil(t, a.Snapshot().Instances[0].Resources.PodOOMKills)
 	require.Empty(t, a.servers.podProcesses(in))

@@ -101,6 +101,7 @@ func (si *serverInspector) backgroundJob(in *state.Instance, g *cgroup.Group) (s
 	if in.Engine.Wire() != state.WireRedis {
 		return "", nil
 	}
+
 	// Redis forks to save a snapshot, and copy-on-write duplicates each modified page. Compare
 	// the name too, because PID 1 of a container also adopts orphaned processes.
 	server := si.process(in.MainPID)
@@ -149,6 +150,7 @@ func (si *serverInspector) redisLoading(in *state.Instance) string {
 	if in.DataDir == "" {
 		return ""
 	}
+
 	dir := filepath.Join(si.host.ProcRoot(), strconv.Itoa(in.MainPID))
 	files, _ := os.ReadDir(filepath.Join(dir, "fd"))
 	for _, f := range files {
@@ -173,11 +175,13 @@ func (si *serverInspector) postmasterState(in *state.Instance) string {
 	if in.Engine != state.PostgreSQL {
 		return ""
 	}
+
 	b, err := si.host.ReadFile(in.MainPID, path.Join(in.DataDir, "postmaster.pid"), 4096)
 	lines := strings.Split(string(b), "\n")
 	if err != nil || len(lines) < 8 {
 		return ""
 	}
+
 	switch strings.TrimSpace(lines[7]) {
 	case "starting":
 		return "startup or recovery is in progress"
@@ -194,6 +198,7 @@ func (si *serverInspector) checkServerNow(ctx context.Context, in *state.Instanc
 	if err != nil {
 		return "", reject.Unopened(err)
 	}
+
 	s, err := si.statFor(in, g, limit)
 	if err != nil {
 		return "", fmt.Errorf("read cgroup: %w", err)
@@ -218,6 +223,7 @@ func (si *serverInspector) avoidSwap(g *cgroup.Group, s cgroup.Stat, limit int64
 	if over <= 0 {
 		return nil
 	}
+
 	swaps, err := si.swapOn()
 	if err == nil && swaps {
 		swaps, err = g.MaySwap()
@@ -225,10 +231,12 @@ func (si *serverInspector) avoidSwap(g *cgroup.Group, s cgroup.Stat, limit int64
 	if err != nil || !swaps {
 		return err
 	}
+
 	over += limit / 32 // margin for pages that are refaulted immediately
 	if dryRun {
 		over = 0 // only test whether reclaim is supported
 	}
+
 	err = g.Reclaim(over, reclaimTimeout)
 	if err == nil && !dryRun {
 		s, err = g.Stat()
@@ -239,15 +247,18 @@ func (si *serverInspector) avoidSwap(g *cgroup.Group, s cgroup.Stat, limit int64
 	if err != nil && !errors.Is(err, cgroup.ErrNoReclaim) {
 		return err
 	}
+
 	return reject.Refused(fmt.Errorf("memory usage is %dMi including page cache, and the kernel might swap the server out to get below %dMi: "+
 		"set memory.swap.max of its cgroup to 0 (memory.swappiness on cgroup v1), or use --force", s.MemoryUsageBytes>>20, limit>>20))
 }
 
 // swapOn reports whether the kernel can swap to enforce a cgroup's memory limit.
 func (si *serverInspector) swapOn() (bool, error) {
-	if v, err := os.ReadFile(filepath.Join(si.host.ProcRoot(), "sys/vm/swappiness")); err == nil && si.host.Cgroups().Version() == 2 && strings.TrimSpace(string(v)) == "0" {
+	if v, err := os.ReadFile(filepath.Join(si.host.ProcRoot(),
+		"sys/vm/swappiness")); err == nil && si.host.Cgroups().Version() == 2 && strings.TrimSpace(string(v)) == "0" {
 		return false, nil
 	}
+
 	b, err := os.ReadFile(filepath.Join(si.host.ProcRoot(), "swaps"))
 	if errors.Is(err, os.ErrNotExist) {
 		return false, nil // the kernel has no swap support

@@ -112,7 +112,8 @@ func TestMemoryShrinkDoesNotSwap(t *testing.T) {
 	for _, dry := range []bool{true, false} {
 		err := shrunk(t, a, 470, Options{DryRun: dry})
 		require.ErrorIs(t, err, reject.ErrRefused)
-		require.ErrorContains(t, err, "memory usage is 476Mi including page cache, and the kernel might swap the server out to get below 470Mi")
+		require.ErrorContains(t, err,
+			"memory usage is 476Mi including page cache, and the kernel might swap the server out to get below 470Mi")
 	}
 	require.Equal(t, before, f.Content(t))
 	require.NoError(t, shrunk(t, a, 480, Options{DryRun: true}), "which takes nothing from it")
@@ -153,6 +154,7 @@ func TestShrinkWaitsForABusyServer(t *testing.T) {
 			require.False(t, now.Done)
 			require.Equal(t, `waiting: a snapshot is being saved (process 4243, "redis-rdb-bgsave")`, now.Step)
 		}
+
 		fakenode.Write(t, f.Root+"/cgroup/db/orders/cgroup.procs", "4242\n")
 		require.True(t, ask().Done)
 	})
@@ -172,7 +174,8 @@ func TestServerRetainsFreedCacheMemory(t *testing.T) {
 				g, err := a.host.Open(in)
 				require.NoError(t, err)
 				before := f.Content(t)
-				began, ended := time.Now(), make(chan error, 1)
+				began := time.Now()
+				ended := make(chan error, 1)
 				attempt := &fitAttempt{want: Fit{MemoryBytes: 512 << 20, CacheBytes: 256 << 20, Sized: true}}
 				go func() { ended <- a.fitter.reclaimPageCache(t.Context(), attempt, in, g) }()
 				time.Sleep(10 * time.Second)
@@ -187,6 +190,7 @@ func TestServerRetainsFreedCacheMemory(t *testing.T) {
 					require.NoError(t, <-ended)
 					return
 				}
+
 				require.ErrorContains(t, <-ended, "memory limit 512Mi is below what the database has in use (900Mi) plus headroom (64Mi)")
 				require.InDelta(t, memoryReleaseTimeout, time.Since(began), float64(time.Second))
 				require.Equal(t, before, f.Content(t), "the limit is never written")
@@ -212,8 +216,10 @@ func TestLimitCoversFullPostgresSharedMemory(t *testing.T) {
 	for _, dry := range []bool{true, false} {
 		err := shrunk(t, a, 943, Options{DryRun: dry})
 		require.ErrorIs(t, err, reject.ErrRefused)
-		require.ErrorContains(t, err, "the server's cache can grow to 500Mi, so the server needs 944Mi including headroom and would be OOM-killed at a limit of 943Mi")
+		require.ErrorContains(t, err,
+			"the server's cache can grow to 500Mi, so the server needs 944Mi including headroom and would be OOM-killed at a limit of 943Mi")
 	}
+
 	_, err := a.Fit(t.Context(), "orders", Fit{MemoryBytes: 512 << 20}, FitOptions{DryRun: true})
 	require.ErrorContains(t, err, "can grow to 500Mi")
 	require.Equal(t, before, f.Content(t))
@@ -221,9 +227,12 @@ func TestLimitCoversFullPostgresSharedMemory(t *testing.T) {
 		o.DryRun = true
 		require.NoError(t, shrunk(t, a, 600, o))
 	}
+
 	out, err := a.Resize(t.Context(), "orders", cgroup.Size{MemoryBytes: new(int64(944) << 20)}, Options{DryRun: true})
 	require.NoError(t, err)
-	require.Equal(t, []string{"400Mi in use + 64Mi headroom = 464Mi, the current minimum memory limit", "944Mi with a full server cache of 500Mi"}, out.Reasons)
+	require.Equal(t, []string{
+		"400Mi in use + 64Mi headroom = 464Mi, the current minimum memory limit", "944Mi with a full server cache of 500Mi",
+	}, out.Reasons)
 	shares(128)
 	require.NoError(t, shrunk(t, a, 600, Options{DryRun: true}))
 }
@@ -233,7 +242,8 @@ func TestLimitCheckUsesCurrentUsage(t *testing.T) {
 	f.AddInstance(t, "/db/orders", "orders")
 	stat := f.Root + "/cgroup/db/orders/memory.stat"
 	fakenode.Write(t, stat, "anon 838860800\n")
-	fakenode.Write(t, f.Root+"/proc/4242/maps", fmt.Sprintf("10000000-%x rw-s 00000000 00:01 1029 /dev/zero (deleted)\n", 0x10000000+100<<20))
+	fakenode.Write(t, f.Root+"/proc/4242/maps",
+		fmt.Sprintf("10000000-%x rw-s 00000000 00:01 1029 /dev/zero (deleted)\n", 0x10000000+100<<20))
 	a := f.agent(t)
 	require.ErrorContains(t, shrunk(t, a, 512, Options{DryRun: true}), "needs 964Mi")
 	fakenode.Write(t, stat, "anon 209715200\n") // since the last snapshot
@@ -306,14 +316,25 @@ func soon(t *testing.T, done func() bool) {
 func (p *pretended) asked(t *testing.T) (*fixture, *testAgent) {
 	f := newFixture(t)
 	in := f.AddInstance(t, "/db/orders", "orders")
-	in.Engine, in.MainPID, in.Ports = state.Redis, os.Getpid(), []uint16{p.listen(t)}
+	in.Engine = state.Redis
+	in.MainPID = os.Getpid()
+	in.Ports = []uint16{p.listen(t)}
 	for _, dir := range []string{"self", strconv.Itoa(in.MainPID)} {
 		require.NoError(t, os.Symlink(filepath.Join("/proc", dir), filepath.Join(f.Root, "proc", dir)))
 	}
+
 	a := f.agent(t)
 	prober := activeprobe.New(fakenode.Secrets{}, activeprobe.Dialer(a.host.ProcRoot()))
 	a.servers.logins = prober
-	prober.Set([]activeprobe.Target{{ID: in.ID, Engine: in.Engine, PID: in.MainPID, Ports: in.Ports, Spec: state.ProbeSpec{Secret: "s", Read: time.Hour, TLS: state.TLSDisable}}})
+	prober.Set([]activeprobe.Target{
+		{
+			ID:     in.ID,
+			Engine: in.Engine,
+			PID:    in.MainPID,
+			Ports:  in.Ports,
+			Spec:   state.ProbeSpec{Secret: "s", Read: time.Hour, TLS: state.TLSDisable},
+		},
+	})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- prober.Run(ctx) }()

@@ -20,6 +20,7 @@ func effectiveSize(nodes []state.Node, has *state.Resources, of cgroup.Size) (s 
 	if err := errors.Join(errCPUs, errNodes); err != nil {
 		return s, fmt.Errorf("read the instance's placement: %w", err)
 	}
+
 	var millicores, bytes int64
 	for _, n := range nodes {
 		cpus, err := numa.ParseCPUSet(n.CPUs)
@@ -34,6 +35,7 @@ func effectiveSize(nodes []state.Node, has *state.Resources, of cgroup.Size) (s 
 			bytes += n.TotalBytes
 		}
 	}
+
 	if of.CPUMillicores != nil {
 		s.CPUMillicores = new(cmp.Or(has.CPUMillicores, millicores))
 	}

@@ -125,7 +125,8 @@ func (s *savedSize) configuredLimits(bootID string) (cpu, memory int64) {
 // changed reports whether the limits of a service's unit have changed since the resize.
 func (s *savedSize) changed(has *state.Resources, bootID string) bool {
 	cpu, memory := s.configuredLimits(bootID)
-	return s.Service != "" && (s.CPUMillicores != nil && !host.SameCPU(has.CPUMillicores, cpu) || s.MemoryBytes != nil && !host.SameMemory(has.MemoryLimitBytes, memory))
+	return s.Service != "" && (s.CPUMillicores != nil && !host.SameCPU(has.CPUMillicores, cpu) ||
+		s.MemoryBytes != nil && !host.SameMemory(has.MemoryLimitBytes, memory))
 }
 
 // of returns the saved size of an instance, or nil. The caller holds the node lock.
@@ -163,6 +164,7 @@ func (ss *sizeStore) record(in *state.Instance, was cgroup.Stat, want cgroup.Siz
 	if err != nil {
 		return err
 	}
+
 	one := savedSize{PodUID: in.PodUID, Container: in.Container}
 	if !ss.kubelet.InPod(in) {
 		// The container name is a placeholder, which is part of the stored format.
@@ -170,30 +172,42 @@ func (ss *sizeStore) record(in *state.Instance, was cgroup.Stat, want cgroup.Siz
 	} else if in.PodUID == "" || in.Container == "" || spec == nil && !ss.enforces(ss.of(in)) {
 		return nil
 	}
+
 	i := slices.IndexFunc(ss.all, func(s savedSize) bool { return s.is(in) })
 	if i < 0 {
 		if len(ss.all) >= maxSizes {
 			return fmt.Errorf("%s has reached its maximum of %d entries", ss.path(), len(ss.all))
 		}
-		i, ss.all = len(ss.all), append(ss.all, one)
+		i = len(ss.all)
+		ss.all = append(ss.all, one)
 	}
+
 	s := &ss.all[i]
 	// If the agent stored the size in systemd, a restarted unit already has it. Keep the original limits
 	// then.
 	if has := host.ResourcesOf(was); s.CgroupID != in.Cgroup.ID && (s.Unit == nil || s.changed(&has, ss.host.BootID())) {
-		s.WasCPU, s.Unit = was.CPUMillicores, nil
+		s.WasCPU = was.CPUMillicores
+		s.Unit = nil
 		if s.raised != in.Cgroup.ID {
 			s.WasMemory = was.MemoryLimitBytes
 		}
 	}
-	s.CgroupID, s.Seen, s.wait, s.nextUnitSync, s.applied = in.Cgroup.ID, time.Now(), 0, time.Time{}, true
-	s.BootID, s.AboveRed = ss.host.BootID(), s.AboveRed || o.AboveRed
+
+	s.CgroupID = in.Cgroup.ID
+	s.Seen = time.Now()
+	s.wait = 0
+	s.nextUnitSync = time.Time{}
+	s.applied = true
+	s.BootID = ss.host.BootID()
+	s.AboveRed = s.AboveRed || o.AboveRed
 	s.Spec = cmp.Or(s.Spec, spec)
 	if want.CPUMillicores != nil {
 		s.CPUMillicores = want.CPUMillicores
 	}
+
 	if want.MemoryBytes != nil {
-		s.MemoryBytes, s.MemoryOwed = want.MemoryBytes, false
+		s.MemoryBytes = want.MemoryBytes
+		s.MemoryOwed = false
 	}
 	return ss.save()
 }
@@ -208,7 +222,8 @@ func (ss *sizeStore) correct(r *Operation, size cgroup.Size) error {
 	if s == nil {
 		return nil
 	}
-	s.CPUMillicores, s.MemoryBytes = cmp.Or(size.CPUMillicores, s.CPUMillicores), cmp.Or(size.MemoryBytes, s.MemoryBytes)
+	s.CPUMillicores = cmp.Or(size.CPUMillicores, s.CPUMillicores)
+	s.MemoryBytes = cmp.Or(size.MemoryBytes, s.MemoryBytes)
 	return ss.save()
 }
 
@@ -219,7 +234,8 @@ func (ss *sizeStore) save() error {
 
 // matches reports whether the limits match the saved size.
 func (s *savedSize) matches(cpu, memory int64) bool {
-	return (s.CPUMillicores == nil || host.SameCPU(cpu, *s.CPUMillicores)) && (s.MemoryBytes == nil || host.SameMemory(memory, *s.MemoryBytes))
+	return (s.CPUMillicores == nil || host.SameCPU(cpu, *s.CPUMillicores)) &&
+		(s.MemoryBytes == nil || host.SameMemory(memory, *s.MemoryBytes))
 }
 
 // revertedLimits returns a copy of s with only the limits that were reset to their configured values, and

@@ -19,7 +19,11 @@ func TestAContainerThatIsStartedAgainKeepsItsSize(t *testing.T) {
 	container := func(path string) {
 		f.Result.Instances = nil
 		in := f.AddInstance(t, path, "orders")
-		in.Source, in.Namespace, in.Pod, in.PodUID, in.Container = "kubernetes", "bank", "orders-0", "u1", "server"
+		in.Source = "kubernetes"
+		in.Namespace = "bank"
+		in.Pod = "orders-0"
+		in.PodUID = "u1"
+		in.Container = "server"
 	}
 	limit := func(path string) string {
 		b, err := os.ReadFile(filepath.Join(f.Root, "cgroup", path, "cpu.max"))

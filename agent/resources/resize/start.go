@@ -24,24 +24,39 @@ func (sp *stepper) Start(ctx context.Context, uid, ref string, want Spec, o Opti
 	if err != nil {
 		return nil, nil, err
 	}
+
 	snap, in, err := sp.snapshots.Target(ref, o.PodUID)
 	if err != nil {
 		return nil, nil, err
 	}
-	if last := sp.operations.of(in.ID); last != nil && !o.DryRun && (last.UID == uid || last.open() && reflect.DeepEqual(last.Asked, want)) {
+	if last := sp.operations.of(in.ID); last != nil && !o.DryRun &&
+		(last.UID == uid || last.open() && reflect.DeepEqual(last.Asked, want)) {
 		return &writer.Outcome{Instance: in.ID, Resources: in.Resources}, last, nil
 	}
 	if err := sp.operations.checkIdle(&in.Instance, o); err != nil {
 		return nil, nil, err
 	}
+
 	if err := sp.host.AdmitChange(); err != nil && !o.GivesBack {
 		return nil, nil, err
 	}
+
 	now := sp.operations.now()
 	r := &Operation{
-		UID: uid, Asked: want, Options: o, Instance: in.ID, PodUID: in.PodUID, Container: in.Container, CgroupID: in.Cgroup.ID, BootID: sp.host.BootID(),
-		State: crdtypes.TargetResizing, Since: now, Began: now, trackedSince: now, seen: now,
-		NoUpstream: in.Active != nil && in.Active.Role == state.RolePrimary && !in.Active.MultiPrimary,
+		UID:          uid,
+		Asked:        want,
+		Options:      o,
+		Instance:     in.ID,
+		PodUID:       in.PodUID,
+		Container:    in.Container,
+		CgroupID:     in.Cgroup.ID,
+		BootID:       sp.host.BootID(),
+		State:        crdtypes.TargetResizing,
+		Since:        now,
+		Began:        now,
+		trackedSince: now,
+		seen:         now,
+		NoUpstream:   in.Active != nil && in.Active.Role == state.RolePrimary && !in.Active.MultiPrimary,
 	}
 	has, err := sp.host.Stat(&in.Instance)
 	if err == nil {
@@ -49,6 +64,7 @@ func (sp *stepper) Start(ctx context.Context, uid, ref string, want Spec, o Opti
 		r.NoCPU = want.Size.CPUMillicores != nil && has.CPUMillicores == 0
 		r.NoMemory = want.Size.MemoryBytes != nil && has.MemoryLimitBytes == 0
 	}
+
 	if err != nil {
 		return nil, nil, reject.Refused(fmt.Errorf("resize %q: %w", in.ID, err))
 	}
@@ -59,6 +75,7 @@ func (sp *stepper) Start(ctx context.Context, uid, ref string, want Spec, o Opti
 	if r.lowersMemory() && !o.Force {
 		r.MemoryStep = sp.resizer.servers.memoryStep(ctx, &in.Instance)
 	}
+
 	out, err := sp.dryRunSteps(ctx, r)
 	if err != nil || o.DryRun {
 		return out, nil, err
@@ -68,23 +85,29 @@ func (sp *stepper) Start(ctx context.Context, uid, ref string, want Spec, o Opti
 			return nil, nil, reject.Refused(fmt.Errorf("resize %q: %w", in.ID, err))
 		}
 	}
+
 	if err := sp.operations.save(r); err != nil {
 		return nil, nil, reject.Refused(fmt.Errorf("resize %q (nothing was changed): %w", in.ID, err))
 	}
-	sp.log.Info("resize started", "component", "agent", "uid", uid, "instance", in.ID, "old", host.DescribeSize(r.Original()), "new", host.DescribeSize(want.Size))
+
+	sp.log.Info("resize started", "component", "agent", "uid", uid, "instance", in.ID, "old", host.DescribeSize(r.Original()), "new",
+		host.DescribeSize(want.Size))
 	return &writer.Outcome{Instance: in.ID, Resources: out.Resources}, r, nil
 }
 
 // dryRunSteps validates the whole resize and sets its first step in r.
 func (sp *stepper) dryRunSteps(ctx context.Context, r *Operation) (*writer.Outcome, error) {
 	o := r.Options
-	o.DryRun, o.withCache = true, r.Asked.Cache
+	o.DryRun = true
+	o.withCache = r.Asked.Cache
 	o.Force = o.Force || r.Asked.Cache // memory that the cache will release still counts as in use
 	out, err := sp.resizer.Resize(ctx, r.Instance, r.Asked.Size, o)
 	if err != nil {
 		return nil, err
 	}
-	r.Has, r.Next = r.Was, r.nextSize(r.Was)
+
+	r.Next = r.nextSize(r.Was)
+	r.Has = r.Was
 	r.Step = "applying " + host.DescribeSize(r.Next)
 	if r.MemoryStep > 0 && r.steps() > 1 {
 		out.Reasons = append(out.Reasons, fmt.Sprintf("%d steps, because the server needs time to follow its memory limit", r.steps()))
@@ -102,8 +125,10 @@ func (sp *stepper) dryRunCache(ctx context.Context, r *Operation, out *writer.Ou
 		return reject.Invalid(fmt.Errorf("resize %q: resizing the server's cache requires a new memory limit", r.Instance))
 	}
 	if out.Resources.MemoryLimitBytes == 0 {
-		return reject.Refused(fmt.Errorf("resize %q: the cache is resized in proportion to the memory limit, but the instance has no limit: set one first", r.Instance))
+		return reject.Refused(fmt.Errorf(
+			"resize %q: the cache is resized in proportion to the memory limit, but the instance has no limit: set one first", r.Instance))
 	}
+
 	o := FitOptions{DryRun: true, PodUID: r.PodUID}
 	now, err := sp.fitter.Fit(ctx, r.Instance, Fit{MemoryBytes: out.Resources.MemoryLimitBytes, Sized: true}, o)
 	if err != nil {
@@ -112,13 +137,17 @@ func (sp *stepper) dryRunCache(ctx context.Context, r *Operation, out *writer.Ou
 	if now.CacheBytes <= 0 {
 		return reject.Refused(fmt.Errorf("resize %q: the server has no cache size to adjust", r.Instance))
 	}
+
 	r.CacheWas = now.CacheBytes
 	then, err := sp.fitter.Fit(ctx, r.Instance, Fit{MemoryBytes: *want, CacheBytes: r.cacheFor(*want), Sized: true}, o)
 	if err != nil {
 		return err
 	}
+
 	out.Reasons = append(out.Reasons, then.Step)
-	out.Changes = append([]string{fmt.Sprintf("resize the server's cache from %s to %s", units.Memory(r.CacheWas), units.Memory(r.cacheFor(*want)))}, out.Changes...)
+	out.Changes = append([]string{
+		fmt.Sprintf("resize the server's cache from %s to %s", units.Memory(r.CacheWas), units.Memory(r.cacheFor(*want))),
+	}, out.Changes...)
 	return nil
 }
 
@@ -135,6 +164,7 @@ func (sp *stepper) setGuards(r *Operation) error {
 	case err != nil:
 		return fmt.Errorf("cannot monitor the instance: %w", err)
 	}
+
 	r.Limits = guards
 	return nil
 }
@@ -164,6 +194,7 @@ func (sp *stepper) Status(in *state.InstanceStatus) *Operation {
 	if !r.open() {
 		return r
 	}
+
 	r = r.copy()
 	r.Percent = r.percent(sp.operations.now()) // the saved value is stale after a restart
 	if step := sp.fitter.step(in.Cgroup.ID); step != "" && r.State != crdtypes.TargetSoaking {

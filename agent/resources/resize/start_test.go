@@ -25,14 +25,22 @@ func TestInvalidSteppedResizeIsRejectedUpFront(t *testing.T) {
 		kind   error
 		says   string
 	}{
-		"below what is in use":  {256, Options{}, nil, reject.ErrRefused, "memory limit 256Mi is below what the database has in use (400Mi) plus headroom (64Mi)"},
+		"below what is in use": {
+			256, Options{}, nil, reject.ErrRefused, "memory limit 256Mi is below what the database has in use (400Mi) plus headroom (64Mi)",
+		},
 		"more than the machine": {9000, Options{}, nil, reject.ErrRefused, "a memory limit of 9000Mi is more than this machine has (8Gi)"},
-		"above the red line":    {8000, Options{}, func(c *carried) { c.a.cfg.Pool.Class = "dedicated" }, reject.ErrRefused, "a memory limit of 8000Mi would put this machine above its red line threshold of 88%: the maximum is 7208Mi"},
-		"a pod that is gone":    {768, Options{PodUID: "u2"}, nil, reject.ErrRefused, "the pod was recreated"},
+		"above the red line": {
+			8000, Options{}, func(c *carried) { c.a.cfg.Pool.Class = "dedicated" }, reject.ErrRefused,
+			"a memory limit of 8000Mi would put this machine above its red line threshold of 88%: the maximum is 7208Mi",
+		},
+		"a pod that is gone": {768, Options{PodUID: "u2"}, nil, reject.ErrRefused, "the pod was recreated"},
 		"while it is backed up": {768, Options{}, func(c *carried) {
 			c.AddChild(c.t, "server", `postgres: walsender backup 10.0.0.7(34110) sending backup "nightly"`)
 		}, reject.ErrLater, "might need more than the 400Mi in use"},
-		"where it would swap": {470, Options{}, swapping, reject.ErrRefused, "memory usage is 476Mi including page cache, and the kernel might swap the server out to get below 470Mi"},
+		"where it would swap": {
+			470, Options{}, swapping, reject.ErrRefused,
+			"memory usage is 476Mi including page cache, and the kernel might swap the server out to get below 470Mi",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCarried(t)
@@ -113,6 +121,8 @@ func TestResizeOfAnUnreadableInstanceEnds(t *testing.T) {
 	for range (defaultTimeout + rollbackTimeout + time.Minute) / (10 * time.Second) {
 		c.look()
 	}
+
 	require.Equal(t, crdtypes.TargetFailed, c.last().State)
-	require.Contains(t, c.last().Step, "the resize did not finish within 30m0s (waiting for the instance to reappear); the rollback to 0.5 CPUs failed: ")
+	require.Contains(t, c.last().Step,
+		"the resize did not finish within 30m0s (waiting for the instance to reappear); the rollback to 0.5 CPUs failed: ")
 }

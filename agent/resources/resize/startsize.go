@@ -63,22 +63,26 @@ func (st *startSizer) SetStartSize(ctx context.Context, id string, want StartSiz
 }
 
 func (st *startSizer) prepare(ctx context.Context, id string, want StartSize, o Options) (*writer.Outcome, error) {
-	snap, limitsWriter := st.snapshots.Latest(), st.kubelet.LimitsWriter()
+	snap := st.snapshots.Latest()
+	limitsWriter := st.kubelet.LimitsWriter()
 	switch {
 	case st.pods == nil || o.PodUID == "" || strings.Count(id, "/") != 2:
 		return nil, reject.Invalid(fmt.Errorf("resize %q: only a container of a pod can be resized without a server", id))
 	case snap == nil || limitsWriter == "":
 		return nil, reject.Later(fmt.Errorf("resize %q: the agent is still starting", id))
 	}
+
 	tx := st.writer.LockInstance(id)
 	defer tx.Unlock()
 	if tx.Closed() {
 		return nil, reject.ErrClosing
 	}
+
 	ctx, err := reject.IfCanceled(ctx)
 	if err = cmp.Or(err, snapshot.Require("resize", snap)); err != nil {
 		return nil, err
 	}
+
 	in := state.InstanceStatus{
 		Instance:  state.Instance{ID: id, Source: "kubernetes", PodUID: o.PodUID, Container: path.Base(id)},
 		Resources: state.Resources{CPUMillicores: value(want.From.CPUMillicores), MemoryLimitBytes: value(want.From.MemoryBytes)},
@@ -87,6 +91,7 @@ func (st *startSizer) prepare(ctx context.Context, id string, want StartSize, o 
 	if s := st.sizes.of(&in.Instance); s != nil {
 		out.Resources = state.Resources{CPUMillicores: value(s.CPUMillicores), MemoryLimitBytes: value(s.MemoryBytes)}
 	}
+
 	growth := admission.GrowthOptions{AboveRed: o.AboveRed, GivesBack: o.GivesBack}
 	if err := st.capacity.CheckStart(snap, in, want.To, growth); err != nil || o.DryRun {
 		return out, err
@@ -96,10 +101,13 @@ func (st *startSizer) prepare(ctx context.Context, id string, want StartSize, o 
 			return nil, err
 		}
 		if s := st.sizes.of(&in.Instance); s != nil {
-			s.WasCPU, s.WasMemory, s.raised = in.Resources.CPUMillicores, in.Resources.MemoryLimitBytes, 0
+			s.WasCPU = in.Resources.CPUMillicores
+			s.WasMemory = in.Resources.MemoryLimitBytes
+			s.raised = 0
 		}
 		return out, st.sizes.save()
 	}
+
 	if want.To.MemoryBytes != nil {
 		st.requested = slices.DeleteFunc(st.requested, func(s savedSize) bool { return s.is(&in.Instance) })
 		if !o.GivesBack {
@@ -107,10 +115,12 @@ func (st *startSizer) prepare(ctx context.Context, id string, want StartSize, o 
 				savedSize{PodUID: o.PodUID, Container: in.Container, MemoryBytes: want.To.MemoryBytes, Seen: time.Now()})
 		}
 	}
+
 	pod, at := st.findPod(o.PodUID)
 	if at == nil || pod.Namespace+"/"+pod.Name != path.Dir(id) {
 		return nil, reject.Later(fmt.Errorf("resize %q: the pod has no cgroup yet", id))
 	}
+
 	err = st.raise(ctx, tx, id, at, want.Pod)
 	if err == nil && want.PodCPURequest > 0 {
 		err = st.apply(ctx, tx, id, at, func(cgroup.Stat) ([]change.FileChange, error) {
@@ -182,6 +192,7 @@ func (st *startSizer) apply(
 	if err != nil {
 		return reject.Unopened(err)
 	}
+
 	files, err := plan(has)
 	if err != nil {
 		return reject.Refused(err)
@@ -212,6 +223,7 @@ func (st *startSizer) awaited() (all []*savedSize) {
 			all = append(all, s)
 		}
 	}
+
 	// The kubelet starts each later container with the limit that it has granted.
 	st.requested = slices.DeleteFunc(st.requested, func(s savedSize) bool {
 		return s.raised != 0 || time.Since(s.Seen) > startWithin
@@ -229,6 +241,7 @@ func (st *startSizer) raiseStarted(ctx context.Context, snap *state.Snapshot) (w
 	for _, s := range st.awaited() {
 		all = append(all, *s)
 	}
+
 	tx.Unlock()
 	for _, s := range all {
 		in := s.find(snap)
@@ -236,10 +249,12 @@ func (st *startSizer) raiseStarted(ctx context.Context, snap *state.Snapshot) (w
 		if s.PodUID == "" || value(s.MemoryBytes) <= s.WasMemory || enforced {
 			continue
 		}
+
 		pod, at := st.findPod(s.PodUID)
 		if at == nil {
 			continue
 		}
+
 		waiting = true
 		if g := st.findContainer(pod, at, s.Container); g != nil && g.ID() != s.raised && g.ID() != s.CgroupID {
 			in := &state.Instance{ID: path.Join(pod.Namespace, pod.Name, s.Container), PodUID: pod.UID, Container: s.Container}
@@ -275,6 +290,7 @@ func (st *startSizer) raiseContainer(ctx context.Context, in *state.Instance, g 
 		return nil
 	}
 	s := all[i]
-	s.raised, s.Seen = g.ID(), time.Now()
+	s.raised = g.ID()
+	s.Seen = time.Now()
 	return st.raise(ctx, tx, in.ID, g, cgroup.Size{MemoryBytes: s.MemoryBytes, Parents: true})
 }

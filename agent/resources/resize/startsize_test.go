@@ -25,7 +25,9 @@ func stoppedPod(t *testing.T, kubeletResizes bool) (a *testAgent, limits []strin
 		fakenode.Write(t, filepath.Join(f.Root, "cgroup", at, "cgroup.procs"), "7")
 		limits = append(limits, filepath.Join(f.Root, "cgroup", at, "memory.max"))
 	}
-	f.Result.Instances, f.API = nil, &fakenode.APIServer{ServesResize: &kubeletResizes}
+
+	f.Result.Instances = nil
+	f.API = &fakenode.APIServer{ServesResize: &kubeletResizes}
 	a = f.agent(t)
 	a.startSizer.pods = func() []discovery.Running {
 		return []discovery.Running{{
@@ -37,7 +39,10 @@ func stoppedPod(t *testing.T, kubeletResizes bool) (a *testAgent, limits []strin
 }
 
 func TestContainerGrowsWithoutAServer(t *testing.T) {
-	const old, grown = "1073741824", "2147483648"
+	const (
+		old   = "1073741824"
+		grown = "2147483648"
+	)
 	for _, kubeletResizes := range []bool{true, false} {
 		a, limits := stoppedPod(t, kubeletResizes)
 		set := func(bytes int64, dryRun bool) error {

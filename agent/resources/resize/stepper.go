@@ -87,7 +87,8 @@ const (
 // immediately.
 func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Operation) (more bool) {
 	now := sp.operations.now()
-	forward, within := r.State != crdtypes.TargetRollingBack, r.timeout()
+	forward := r.State != crdtypes.TargetRollingBack
+	within := r.timeout()
 	in, err := snap.Find(r.Instance)
 	switch {
 	case err != nil && now.Sub(r.seen) > missingTimeout:
@@ -96,7 +97,8 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 		sp.startRollback(r, fmt.Sprintf("the resize did not finish within %v (%s)", within, r.Step))
 		return true
 	case err == nil && in.Err != "" && !forward && now.Sub(ordering.Latest(r.Since, r.trackedSince)) > rollbackTimeout:
-		sp.finish(r, crdtypes.TargetFailed, fmt.Sprintf("%s; the rollback to %s failed: %s", r.Why, host.DescribeSize(r.Original()), in.Err))
+		sp.finish(r, crdtypes.TargetFailed,
+			fmt.Sprintf("%s; the rollback to %s failed: %s", r.Why, host.DescribeSize(r.Original()), in.Err))
 		return false
 	case err != nil || in.Err != "":
 		r.Step = "waiting for the instance to reappear"
@@ -104,6 +106,7 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 	case r.BootID != sp.host.BootID() || in.Cgroup.ID != r.CgroupID:
 		return sp.endAfterRestart(r, "the instance restarted")
 	}
+
 	r.seen = now
 	sp.reserveForRollback(r) // also while waiting for a fault, which can last an hour
 	fault, faulted := sp.faults.ActiveOn(in.ID)
@@ -111,30 +114,38 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 	if err != nil {
 		return false // the instance has exited; the next snapshot will show that
 	}
+
 	size, err := effectiveSize(snap.Nodes, &has, r.Asked.Size)
 	if err != nil {
 		r.Step = units.OneLine(err)
 		return false
 	}
+
 	limits := limitsIn(&has, r.Asked.Size)
 	known := r.expectsSize(size, limits)
 	if !known && !faulted {
 		fault, faulted = sp.faults.ActiveOn(in.ID) // a fault may have started meanwhile
 	}
+
 	switch {
 	case faulted && (forward || !known): // a fault distorts the measurements and may have lowered a limit
-		r.Since, r.Step = now, fmt.Sprintf("waiting for fault %q to end", fault)
+		r.Since = now
+		r.Step = fmt.Sprintf("waiting for fault %q to end", fault)
 		return false
 	case forward && sp.kubelet.InPod(&in.Instance) && !r.Options.Raw && sp.kubelet.LimitsWriter() == "":
-		r.Since, r.Step = now, "waiting for the API server to report whether the kubelet manages pod limits"
+		r.Since = now
+		r.Step = "waiting for the API server to report whether the kubelet manages pod limits"
 		return false
 	case !known:
 		if err := sp.sizes.correct(r, limits); err != nil {
-			sp.log.Warn("cannot delete the saved size; the agent might overwrite limits that another process set", "component", "agent", "instance", r.Instance, "err", err)
+			sp.log.Warn("cannot delete the saved size; the agent might overwrite limits that another process set", "component", "agent",
+				"instance", r.Instance, "err", err)
 		}
-		sp.finish(r, crdtypes.TargetFailed, fmt.Sprintf("another process changed the limits of %s from %s to %s, so the resize was stopped", r.Instance, host.DescribeSize(r.Has), host.DescribeSize(size)))
+		sp.finish(r, crdtypes.TargetFailed, fmt.Sprintf("another process changed the limits of %s from %s to %s, so the resize was stopped",
+			r.Instance, host.DescribeSize(r.Has), host.DescribeSize(size)))
 		return false
 	}
+
 	r.updateReclaimProgress(has.MemoryUsageBytes)
 	r.Percent = r.percent(now)
 	switch r.State {
@@ -143,6 +154,7 @@ func (sp *stepper) advanceOnce(ctx context.Context, snap *state.Snapshot, r *Ope
 	case crdtypes.TargetSoaking:
 		return sp.soakStep(r, now)
 	}
+
 	sp.rollBack(ctx, r, limits, now)
 	return false
 }
@@ -169,6 +181,7 @@ func (sp *stepper) applyNext(ctx context.Context, r *Operation, has cgroup.Size)
 	if r.CacheWas > 0 && value(r.Has.MemoryBytes) != value(r.Next.MemoryBytes) {
 		cache = r.cacheFor(value(r.Next.MemoryBytes))
 	}
+
 	done, err := sp.applySize(ctx, r, has, r.Next, cache, r.Options)
 	_, faulted := sp.faults.ActiveOn(r.Instance) // also wait for a fault that has started meanwhile
 	switch {
@@ -183,12 +196,16 @@ func (sp *stepper) applyNext(ctx context.Context, r *Operation, has cgroup.Size)
 	case !done:
 		return false
 	}
-	r.Has, r.Since = r.Next, sp.operations.now()
+
+	r.Has = r.Next
+	r.Since = sp.operations.now()
 	if !r.plan().Monitored() {
 		sp.succeed(r)
 		return false
 	}
-	r.State, r.Step = crdtypes.TargetSoaking, "soaking at "+host.DescribeSize(r.Has)
+
+	r.State = crdtypes.TargetSoaking
+	r.Step = "soaking at " + host.DescribeSize(r.Has)
 	sp.operations.trySave(r)
 	return false
 }
@@ -207,7 +224,9 @@ func (sp *stepper) applySize(ctx context.Context, r *Operation, has, to cgroup.S
 		}
 	}
 	if !hasSize(has, to) {
-		o.step, o.withCache, o.PodUID = true, r.Asked.Cache, r.PodUID
+		o.step = true
+		o.withCache = r.Asked.Cache
+		o.PodUID = r.PodUID
 		out, err := sp.resizer.Resize(ctx, r.Instance, to, o)
 		if err != nil {
 			return false, err
@@ -217,6 +236,7 @@ func (sp *stepper) applySize(ctx context.Context, r *Operation, has, to cgroup.S
 		}
 		r.Done = append(r.Done, out.Reasons...)
 	}
+
 	if cache > 0 && !before {
 		return sp.fitStep(ctx, r, *to.MemoryBytes, cache)
 	}
@@ -224,7 +244,8 @@ func (sp *stepper) applySize(ctx context.Context, r *Operation, has, to cgroup.S
 }
 
 func (sp *stepper) fitStep(ctx context.Context, r *Operation, memory, cache int64) (done bool, err error) {
-	f, err := sp.fitter.Fit(ctx, r.Instance, Fit{MemoryBytes: memory, CacheBytes: cache, Sized: cache > 0}, FitOptions{PodUID: r.PodUID, step: true})
+	f, err := sp.fitter.Fit(ctx, r.Instance, Fit{MemoryBytes: memory, CacheBytes: cache, Sized: cache > 0},
+		FitOptions{PodUID: r.PodUID, step: true})
 	if err != nil {
 		return false, err
 	}
@@ -256,6 +277,7 @@ func (sp *stepper) soakStep(r *Operation, now time.Time) (more bool) {
 	case d.Action == guard.Wait:
 		return false
 	}
+
 	next := r.copy()
 	next.Done = append(next.Done, host.DescribeSize(r.Has)+" passed the soak"+r.worst())
 	if d.Action == guard.Verified {
@@ -263,12 +285,16 @@ func (sp *stepper) soakStep(r *Operation, now time.Time) (more bool) {
 		sp.succeed(r)
 		return false
 	}
-	next.State, next.Since, next.Next = crdtypes.TargetResizing, now, r.nextSize(r.Has)
+
+	next.State = crdtypes.TargetResizing
+	next.Since = now
+	next.Next = r.nextSize(r.Has)
 	next.Step = "applying " + host.DescribeSize(next.Next)
 	if err := sp.operations.save(next); err != nil { // never apply a step that is not saved
 		r.Step = "waiting: " + units.OneLine(err)
 		return false
 	}
+
 	*r = *next
 	return true
 }
@@ -277,7 +303,10 @@ func (sp *stepper) soakStep(r *Operation, now time.Time) (more bool) {
 // because the existing record has that size.
 func (sp *stepper) startRollback(r *Operation, why string) {
 	sp.fitter.drop(r.CgroupID) // stop the background reclaim, which is no longer needed
-	r.State, r.Since, r.Why, r.retryAt = crdtypes.TargetRollingBack, sp.operations.now(), why, time.Time{}
+	r.State = crdtypes.TargetRollingBack
+	r.Since = sp.operations.now()
+	r.Why = why
+	r.retryAt = time.Time{}
 	r.Step = "rolling back to " + host.DescribeSize(r.Original()) + ": " + why
 	sp.log.Warn("rolling back resize", "component", "agent", "uid", r.UID, "instance", r.Instance, "reason", why)
 	sp.operations.trySave(r)
@@ -288,21 +317,27 @@ func (sp *stepper) rollBack(ctx context.Context, r *Operation, has cgroup.Size, 
 	if now.Before(r.retryAt) {
 		return
 	}
+
 	o := r.Options
-	o.AboveRed, o.GivesBack, o.saved = true, true, true
+	o.AboveRed = true
+	o.GivesBack = true
+	o.saved = true
 	was := r.Original()
 	done, err := sp.applySize(ctx, r, has, cgroup.Size{CPUMillicores: was.CPUMillicores}, 0, o)
 	if err == nil && was.MemoryBytes != nil {
 		done, err = sp.applySize(ctx, r, has, cgroup.Size{MemoryBytes: was.MemoryBytes}, r.CacheWas, o)
 	}
+
 	switch {
 	case ctx.Err() != nil || errors.Is(err, reject.ErrClosing): // the next agent resumes the rollback
 	case done && err == nil:
 		sp.finish(r, crdtypes.TargetRolledBack, fmt.Sprintf("%s; rolled back to %s", r.Why, host.DescribeSize(was)))
 	case err != nil && now.Sub(r.Since) > rollbackTimeout:
-		sp.finish(r, crdtypes.TargetFailed, fmt.Sprintf("%s; the rollback to %s failed: %s", r.Why, host.DescribeSize(was), units.OneLine(err)))
+		sp.finish(r, crdtypes.TargetFailed,
+			fmt.Sprintf("%s; the rollback to %s failed: %s", r.Why, host.DescribeSize(was), units.OneLine(err)))
 	case err != nil:
-		r.retryAt, r.Step = now.Add(retryUndo), fmt.Sprintf("retrying the rollback to %s: %s", host.DescribeSize(was), units.OneLine(err))
+		r.retryAt = now.Add(retryUndo)
+		r.Step = fmt.Sprintf("retrying the rollback to %s: %s", host.DescribeSize(was), units.OneLine(err))
 	}
 }
 
@@ -313,15 +348,18 @@ func (sp *stepper) endAfterRestart(r *Operation, why string) (more bool) {
 		r.Step = "waiting: " + units.OneLine(err)
 		return false
 	}
-	sp.finish(r, crdtypes.TargetRolledBack, fmt.Sprintf("%s during the resize to %s: a restart restores its previous size", why, host.DescribeSize(r.Asked.Size)))
+	sp.finish(r, crdtypes.TargetRolledBack,
+		fmt.Sprintf("%s during the resize to %s: a restart restores its previous size", why, host.DescribeSize(r.Asked.Size)))
 	return false
 }
 
 func (sp *stepper) succeed(r *Operation) {
 	if r.CacheWas > 0 {
 		message := "after a restart, the agent restores this cache size once the server is ready: update the server configuration as well"
-		if _, err := sp.caches.KeepCache(r.Instance, r.CacheWas, r.cacheFor(value(r.Asked.Size.MemoryBytes)), FitOptions{PodUID: r.PodUID}); err != nil {
-			message = "after a restart, the server uses its configured cache size: update the server configuration as well (" + units.OneLine(err) + ")"
+		if _, err := sp.caches.KeepCache(r.Instance, r.CacheWas, r.cacheFor(value(r.Asked.Size.MemoryBytes)),
+			FitOptions{PodUID: r.PodUID}); err != nil {
+			message = "after a restart, the server uses its configured cache size: update the server configuration as well (" +
+				units.OneLine(err) + ")"
 		}
 		r.Done = append(r.Done, message)
 	}
@@ -330,7 +368,9 @@ func (sp *stepper) succeed(r *Operation) {
 
 func (sp *stepper) finish(r *Operation, how crdtypes.ResizeState, message string) {
 	sp.fitter.drop(r.CgroupID)
-	r.State, r.Step, r.Ended = how, message, sp.operations.now()
+	r.State = how
+	r.Step = message
+	r.Ended = sp.operations.now()
 	r.Percent = r.percent(r.Ended)
 	sp.operations.count(state.ResizeEnd{Phase: string(how)}, r.Ended.Sub(r.Began))
 	sp.operations.trySave(r)

@@ -36,9 +36,11 @@ func TestRoomIsKeptWhileAResizeWaitsForTheEndOfAFault(t *testing.T) {
 		now += 5 * time.Minute
 		c.look()
 	}
+
 	require.Contains(t, c.last().Step, "waiting for fault")
 	m := c.a.capacity.Member(&state.InstanceStatus{Instance: state.Instance{ID: "/db/orders"}})
-	cpu, memory := m.ReservedCPU, m.ReservedMemory
+	cpu := m.ReservedCPU
+	memory := m.ReservedMemory
 	require.Equal(t, []int64{500, 1 << 30}, []int64{cpu, memory})
 	delete(c.a.faults, "f1")
 }
@@ -95,7 +97,9 @@ func (c *carried) dying(do func() error) error {
 func (c *carried) start() {
 	c.a = c.agent(c.t)
 	s := c.a.operations
-	s.now, c.a.measured, c.a.fit = func() time.Time { return c.now }, c.measured, c.fit
+	s.now = func() time.Time { return c.now }
+	c.a.measured = c.measured
+	c.a.fit = c.fit
 	s.write = func(path string, data []byte) error {
 		if c.full {
 			return errors.New("no space left on device")
@@ -122,7 +126,8 @@ func (c *carried) measured(_ string, since, until time.Time) (steps []measure.Me
 		held = 0.4
 	}
 	for at := since; !at.Add(10 * time.Second).After(until); at = at.Add(10 * time.Second) {
-		steps = append(steps, measure.Measured{Start: at, Step: measure.Step{Seconds: 10, Figures: measure.Figures{measure.Waiting + "throttled": held}}})
+		steps = append(steps,
+			measure.Measured{Start: at, Step: measure.Step{Seconds: 10, Figures: measure.Figures{measure.Waiting + "throttled": held}}})
 	}
 	return steps
 }
@@ -137,7 +142,8 @@ func (c *carried) fit(_ context.Context, ref string, want Fit, o FitOptions) (*F
 
 // alive has the agent do something, and the next one begin if it dies over that.
 func (c *carried) alive(do func()) {
-	died, ended := true, make(chan struct{})
+	died := true
+	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		do()
@@ -175,6 +181,7 @@ func (c *carried) carry() *Operation {
 		}
 		c.look()
 	}
+
 	c.t.Fatalf("it goes on: %+v", c.last())
 	return nil
 }
@@ -194,7 +201,9 @@ func TestResizeResumesAfterAnAgentCrash(t *testing.T) {
 			for n, writes := 1, 1; n <= writes; n++ {
 				t.Run(fmt.Sprintf("needs %dm, write %d, after it took effect: %t", needs, n, after), func(t *testing.T) {
 					c := newCarried(t)
-					c.needs, c.dies, c.after = needs, n, after
+					c.needs = needs
+					c.dies = n
+					c.after = after
 					c.alive(func() {
 						_, err := c.ask(lower(320, 768))
 						require.NoError(t, err)
@@ -203,10 +212,12 @@ func TestResizeResumesAfterAnAgentCrash(t *testing.T) {
 						_, err := c.ask(lower(320, 768))
 						require.NoError(t, err)
 					}
+
 					r := c.carry()
 					if c.writes >= n {
 						writes = n + 1
 					}
+
 					cpu, memory := c.limits(t)
 					if needs > 0 {
 						require.Equal(t, crdtypes.TargetRolledBack, r.State, r.Step)
@@ -214,6 +225,7 @@ func TestResizeResumesAfterAnAgentCrash(t *testing.T) {
 						require.Regexp(t, `^/db/orders violated a guard at 0.32 CPUs, 768Mi: throttled 40% for \d0s \(limit: 10%\); rolled back to 0.5 CPUs, 1Gi$`, r.Step)
 						return
 					}
+
 					require.Equal(t, crdtypes.TargetVerified, r.State, r.Step)
 					require.Equal(t, 100, r.Percent)
 					require.Equal(t, []string{"32000 100000\n", "805306368\n"}, []string{cpu, memory})
@@ -314,6 +326,7 @@ func TestAResizeWaitsForTheEndOfAFault(t *testing.T) {
 			_, _, err := c.a.stepper.Abort("orders")
 			require.NoError(t, err)
 		}
+
 		c.a.faults["f1"] = &state.Fault{UID: "f1", Kind: "cpu-throttle", Instance: "/db/orders", Phase: state.FaultActive}
 		fakenode.Write(t, c.Root+"/cgroup/db/orders/cpu.max", "5000 100000\n")
 		c.look()
@@ -323,6 +336,7 @@ func TestAResizeWaitsForTheEndOfAFault(t *testing.T) {
 		fakenode.Write(t, c.Root+"/cgroup/db/orders/cpu.max", "40000 100000\n")
 		delete(c.a.faults, "f1")
 	}
+
 	require.Equal(t, crdtypes.TargetRolledBack, c.carry().State)
 	require.EqualValues(t, 500, c.cpu())
 }
@@ -510,7 +524,11 @@ func TestUnlimitedSizeIsThatOfTheCpuset(t *testing.T) {
 }
 
 func TestRuntimeRoundingIsNotAnExternalChange(t *testing.T) {
-	r := &Operation{Was: cgroup.Size{CPUMillicores: new(int64(1000))}, Has: cgroup.Size{CPUMillicores: new(int64(505))}, State: crdtypes.TargetSoaking}
+	r := &Operation{
+		Was:   cgroup.Size{CPUMillicores: new(int64(1000))},
+		Has:   cgroup.Size{CPUMillicores: new(int64(505))},
+		State: crdtypes.TargetSoaking,
+	}
 	r.Next = r.Has
 	for has, knows := range map[int64]bool{505: true, 510: true, 504: false, 506: false, 520: false} {
 		require.Equal(t, knows, r.expectsSize(cgroup.Size{CPUMillicores: &has}, cgroup.Size{CPUMillicores: &has}), has)
@@ -527,7 +545,8 @@ func TestASlowServerHoldsUpNeitherItsAbortNorOtherResizes(t *testing.T) {
 	resize.Cache = true
 	_, err := c.ask(resize)
 	require.NoError(t, err)
-	asked, slow := make(chan struct{}), make(chan struct{})
+	asked := make(chan struct{})
+	slow := make(chan struct{})
 	c.a.fit = func(ctx context.Context, ref string, want Fit, o FitOptions) (*Fitting, error) {
 		close(asked)
 		<-ctx.Done()
@@ -562,7 +581,11 @@ func TestASlowServerHoldsUpNeitherItsAbortNorOtherResizes(t *testing.T) {
 func TestAResizeIsTakenBackWhereKubeletsBeginToWriteLimits(t *testing.T) {
 	c := newCarried(t)
 	in := &c.Result.Instances[0]
-	in.Source, in.Namespace, in.Pod, in.PodUID, in.Container = "kubernetes", "bank", "orders-0", "u1", "server"
+	in.Source = "kubernetes"
+	in.Namespace = "bank"
+	in.Pod = "orders-0"
+	in.PodUID = "u1"
+	in.Container = "server"
 	c.API = &fakenode.APIServer{ServesResize: new(false)}
 	c.a.Close()
 	c.start()

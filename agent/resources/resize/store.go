@@ -68,6 +68,7 @@ func (st *operationStore) interruptible(ctx context.Context, id string) (context
 	if st.interrupts == nil {
 		st.interrupts = map[string]context.CancelFunc{}
 	}
+
 	st.interrupts[id] = cancel
 	return ctx, func() {
 		st.mu.Lock()
@@ -108,10 +109,12 @@ func (st *operationStore) load() {
 		st.log.Error("cannot resume earlier resizes; the instances keep their current size", "component", "agent", "err", err)
 		return
 	}
+
 	now := time.Now()
 	for i := range all {
 		r := &all[i]
-		r.trackedSince, r.seen = now, now
+		r.trackedSince = now
+		r.seen = now
 		st.put(r)
 		if r.open() {
 			st.log.Info("resize resumed", "component", "agent", "uid", r.UID, "instance", r.Instance, "step", r.Step)
@@ -135,6 +138,7 @@ func (st *operationStore) save(r *Operation) error {
 			all = append(all, o)
 		}
 	}
+
 	st.mu.Unlock()
 	b, err := json.Marshal(all)
 	if err != nil {
@@ -143,6 +147,7 @@ func (st *operationStore) save(r *Operation) error {
 	if err := st.write(st.path(), b); err != nil {
 		return fmt.Errorf("save resize progress: %w", err)
 	}
+
 	st.put(r)
 	return nil
 }
@@ -170,7 +175,8 @@ func (st *operationStore) checkIdle(in *state.Instance, o Options) error {
 // hasExpectedSize reports whether the instance still has a size that its resize expects. The last check can
 // be stale, because shrinking the cache or querying the server takes time.
 func (st *operationStore) hasExpectedSize(nodes []state.Node, id string, now cgroup.Stat) bool {
-	r, has := st.of(id), host.ResourcesOf(now)
+	r := st.of(id)
+	has := host.ResourcesOf(now)
 	size, err := effectiveSize(nodes, &has, r.Asked.Size)
 	return err == nil && r.expectsSize(size, limitsIn(&has, r.Asked.Size))
 }

@@ -49,15 +49,18 @@ func (us *unitSync) unsynced(snap *state.Snapshot, now time.Time) (all []savedSi
 	if !snap.Capability("service-stop").OK {
 		return nil // systemd is not reachable
 	}
+
 	tx := us.writer.Lock()
 	defer tx.Unlock()
 	for i := range us.sizes.all {
 		s := &us.sizes.all[i]
 		in := s.find(snap)
 		// On cgroup version 1 systemd would write the limits of other services, too.
-		if in == nil || s.Service == "" || in.Cgroup.ID != s.CgroupID || in.Cgroup.Version != 2 || systemd.UnitOf(in.Cgroup.Path) == "" || now.Before(s.nextUnitSync) {
+		if in == nil || s.Service == "" || in.Cgroup.ID != s.CgroupID || in.Cgroup.Version != 2 || systemd.UnitOf(in.Cgroup.Path) == "" ||
+			now.Before(s.nextUnitSync) {
 			continue
 		}
+
 		cpu, memory := s.configuredLimits(us.host.BootID())
 		if !s.matches(cpu, memory) && s.matches(in.Resources.CPUMillicores, in.Resources.MemoryLimitBytes) {
 			s.nextUnitSync = now.Add(writer.RetryInterval)
@@ -81,15 +84,23 @@ func (us *unitSync) syncUnit(in *state.InstanceStatus, s *savedSize) (*unitLimit
 	if !s.matches(before.CPUMillicores, before.MemoryLimitBytes) {
 		return nil, errors.New("another process changed its limits")
 	}
+
 	err = us.systemd.Keep(systemd.Limits{
-		Unit: systemd.UnitOf(in.Cgroup.Path), Group: in.Cgroup.Path, Pinned: len(in.Placement.Nodes()) > 0,
-		CPUMillicores: before.CPUMillicores, KeepCPU: s.CPUMillicores != nil, MemoryBytes: before.MemoryLimitBytes, KeepMemory: s.MemoryBytes != nil,
+		Unit:          systemd.UnitOf(in.Cgroup.Path),
+		Group:         in.Cgroup.Path,
+		Pinned:        len(in.Placement.Nodes()) > 0,
+		CPUMillicores: before.CPUMillicores,
+		KeepCPU:       s.CPUMillicores != nil,
+		MemoryBytes:   before.MemoryLimitBytes,
+		KeepMemory:    s.MemoryBytes != nil,
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	now, err := us.host.Stat(&in.Instance)
-	if err == nil && !(host.SameCPU(now.CPUMillicores, before.CPUMillicores) && host.SameMemory(now.MemoryLimitBytes, before.MemoryLimitBytes)) {
+	if err == nil &&
+		!(host.SameCPU(now.CPUMillicores, before.CPUMillicores) && host.SameMemory(now.MemoryLimitBytes, before.MemoryLimitBytes)) {
 		err = fmt.Errorf("systemd changed its limits to %s and %s", units.CPU(now.CPUMillicores), units.Memory(now.MemoryLimitBytes))
 	}
 	return &unitLimits{BootID: us.host.BootID(), CPUMillicores: now.CPUMillicores, MemoryBytes: now.MemoryLimitBytes}, err
@@ -103,6 +114,7 @@ func (us *unitSync) recordSync(in *state.InstanceStatus, was *savedSize, limits 
 	if s == nil || !s.nextUnitSync.Equal(was.nextUnitSync) {
 		return
 	}
+
 	unit := systemd.UnitOf(in.Cgroup.Path)
 	if err != nil {
 		if s.unitSyncErr != err.Error() { // log each error once
@@ -111,9 +123,12 @@ func (us *unitSync) recordSync(in *state.InstanceStatus, was *savedSize, limits 
 		}
 		return
 	}
-	s.Unit, s.unitSyncErr = limits, ""
+
+	s.Unit = limits
+	s.unitSyncErr = ""
 	us.log.Info("systemd keeps the service's new limits until the node restarts", "component", "agent", "instance", in.ID, "unit", unit)
 	if err := us.sizes.save(); err != nil {
-		us.log.Warn("cannot save the unit's limits; the agent sends them to systemd again after a restart", "component", "agent", "instance", in.ID, "err", err)
+		us.log.Warn("cannot save the unit's limits; the agent sends them to systemd again after a restart", "component", "agent",
+			"instance", in.ID, "err", err)
 	}
 }

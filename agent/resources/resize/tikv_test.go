@@ -36,14 +36,17 @@ func newStore(t *testing.T, listens bool) *store {
 	server := httptest.NewServer(s)
 	t.Cleanup(server.Close)
 	in := s.AddInstance(t, "/db/orders", "orders")
-	in.Engine, in.Ports = state.TiKV, []uint16{20160}
+	in.Engine = state.TiKV
+	in.Ports = []uint16{20160}
 	if listens {
 		in.Ports = append(in.Ports, uint16(server.Listener.Addr().(*net.TCPAddr).Port))
 	}
+
 	fakenode.Write(t, s.Root+"/proc/4242/cmdline", "/tikv-server\x00--status-addr\x00"+server.Listener.Addr().String()+"\x00")
 	for _, name := range []string{"fd", "net", "ns"} {
 		require.NoError(t, os.Symlink("/proc/self/"+name, s.Root+"/proc/4242/"+name))
 	}
+
 	require.NoError(t, os.Symlink("/proc/self", s.Root+"/proc/self"))
 	s.Files.Write = fakecgroup.Write
 	s.start()
@@ -72,7 +75,8 @@ func TestTheBlockCacheOfTiKVShrinksBeforeItsLimitAndGrowsAfterIt(t *testing.T) {
 	for mib, then := range map[int64]int64{768: 1024, 1536: 1536} {
 		s := newStore(t, true)
 		want := toMemory(mib)
-		want.Cache, want.AtOnce = true, true
+		want.Cache = true
+		want.AtOnce = true
 		_, err := s.ask(want)
 		require.NoError(t, err)
 		r := s.carry()

@@ -91,7 +91,8 @@ func TestUnlimitedInstanceCanBePinnedDuringAResize(t *testing.T) {
 		c.look()
 		uses := func(bytes string) {
 			fakenode.Write(t, c.Root+"/cgroup/db/orders/memory.current", bytes+"\n")
-			fakenode.Write(t, c.Root+"/cgroup/db/orders/memory.stat", "anon "+bytes+"\nfile 0\nshmem 0\nkernel_stack 0\npagetables 0\nslab_unreclaimable 0\nsock 0\n")
+			fakenode.Write(t, c.Root+"/cgroup/db/orders/memory.stat",
+				"anon "+bytes+"\nfile 0\nshmem 0\nkernel_stack 0\npagetables 0\nslab_unreclaimable 0\nsock 0\n")
 		}
 		uses("1500000000")
 		abort(t, c)

@@ -18,20 +18,26 @@ type reports struct {
 }
 
 func (r *reports) sample(limit int64) Sample {
-	const period, meanGap = 100 * time.Millisecond, 200 * time.Millisecond
+	const (
+		period  = 100 * time.Millisecond
+		meanGap = 200 * time.Millisecond
+	)
 	quota := period * time.Duration(limit) / 1000
 	var used, throttled time.Duration
 	for range time.Second / period {
-		work, exhaustedAt := r.backlog, period
+		work := r.backlog
+		exhaustedAt := period
 		if work > quota {
 			exhaustedAt = quota
 		}
+
 		for ; r.next < period; r.next += time.Duration(r.random.ExpFloat64() * float64(meanGap)) {
 			if work <= quota && work+r.cost > quota {
 				exhaustedAt = min(period, r.next+quota-work)
 			}
 			work += r.cost
 		}
+
 		used += min(work, quota)
 		throttled += period - exhaustedAt
 		r.backlog = max(0, work-quota)
@@ -46,14 +52,16 @@ func (r *reports) reversals(shrinkAfter, length time.Duration) (n int) {
 	config := Config{AutoscalePolicy: state.AutoscalePolicy{ShrinkAfter: shrinkAfter}}
 	var history History
 	var d Decision
-	limit, shrunk := int64(300), false
+	limit := int64(300)
+	shrunk := false
 	for range length / time.Second {
 		d, history = Decide(config, history, r.sample(limit))
 		if wanted := max(d.CPU.Wanted, minLimit); d.CPU.Wanted > 0 && wanted != limit {
 			if shrunk && wanted > limit {
 				n++
 			}
-			limit, shrunk = wanted, wanted < limit
+			shrunk = wanted < limit
+			limit = wanted
 		}
 	}
 	return n
@@ -71,6 +79,7 @@ func TestRandomArrivalsSettle(t *testing.T) {
 			}
 		}
 	}
+
 	t.Log("runs with a short period, by reversals:", short)
 	require.Equal(t, 900, short[0]+short[1], "a reversal does not repeat")
 	require.Less(t, short[1], 45)

@@ -30,25 +30,31 @@ type backgroundJob struct {
 // if that only looked like a job.
 func (b *backgroundJob) add(s *Sample) (short bool, mistaken time.Duration) {
 	inside := 1000 * s.Waits.OnCPU
-	outside, notable := max(0, float64(s.CPUUsed)-inside), backgroundShare*float64(s.CPUUsed)
+	outside := max(0, float64(s.CPUUsed)-inside)
+	notable := backgroundShare * float64(s.CPUUsed)
 	b.remaining -= s.Length
 	var seen bool
 	if s.StatementsKnown && b.rate >= minRate && b.inside > 0 {
 		explained := b.outside * max(1, s.rate()/b.rate, inside/b.inside)
 		seen = s.throttled() && outside-explained >= notable
 	}
+
 	switch {
 	case seen:
 		b.remaining = backlogFor + s.Length/2 // ticks are not exactly regular
 	case b.unconfirmed && b.firstInside+inside-2*b.inside >= notable:
 		// A rise in load starts with logins and unfinished statements. Unlike a backlog, it adds to the statements' total.
-		b.remaining, mistaken = 0, b.age
+		b.remaining = 0
+		mistaken = b.age
 	}
-	b.unconfirmed, b.firstInside = seen && b.age == 0, inside
+
+	b.unconfirmed = seen && b.age == 0
+	b.firstInside = inside
 	b.age = streak(b.age, s.Length, b.remaining > 0 || b.age > 0 && s.throttled())
 	if b.remaining > 0 && b.age <= backgroundFor {
 		return !s.FallsBehind, 0
 	}
+
 	b.observed += s.Length
 	weight := min(1, float64(s.Length)/float64(min(b.observed, usualOver)))
 	b.inside += weight * (inside - b.inside)

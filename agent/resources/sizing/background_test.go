@@ -9,12 +9,19 @@ import (
 
 // serve runs 100 short statements a second, which need a fifth of the limit.
 func (in *instance) serve(length time.Duration) Decision {
-	in.StatementsKnown, in.Statements, in.Waits = true, 100, Waits{OnCPU: 0.1}
-	in.CPUUsed, in.CPUThrottled = 400, 0
+	in.StatementsKnown = true
+	in.Statements = 100
+	in.Waits = Waits{OnCPU: 0.1}
+	in.CPUUsed = 400
+	in.CPUThrottled = 0
 	return in.run(length)
 }
 
-func (in *instance) reachLimit() { in.CPUUsed, in.CPUThrottled, in.Waits.ForCPU = 2000, 800, 1 }
+func (in *instance) reachLimit() {
+	in.CPUUsed = 2000
+	in.CPUThrottled = 800
+	in.Waits.ForCPU = 1
+}
 
 func TestOnlyALastingBackgroundJobCausesGrowth(t *testing.T) {
 	in := newInstance()
@@ -22,10 +29,12 @@ func TestOnlyALastingBackgroundJobCausesGrowth(t *testing.T) {
 		in.serve(time.Minute)
 		in.reachLimit()
 		requireDemand(t, in.run(8*time.Second).CPU, backgroundWork, 0)
-		in.Statements, in.Waits.OnCPU = 500, 0.5
+		in.Statements = 500
+		in.Waits.OnCPU = 0.5
 		requireDemand(t, in.run(backlogFor).CPU, backgroundWork, 0)
 		requireDemand(t, in.serve(time.Second).CPU, state.DemandSteady, 0)
 	}
+
 	in.reachLimit()
 	requireDemand(t, in.run(backgroundFor).CPU, backgroundWork, 0)
 	requireDemand(t, in.run(2*time.Second).CPU, state.DemandThrottled, 4000)
@@ -79,8 +88,11 @@ func TestOneSampleOutsideStatementsDoesNotDelayGrowth(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := newInstance()
-			in.StatementsKnown, in.Statements, in.Waits = true, 15, Waits{OnCPU: 1}
-			in.CPUUsed, in.CPUThrottled = 1020, 0
+			in.StatementsKnown = true
+			in.Statements = 15
+			in.Waits = Waits{OnCPU: 1}
+			in.CPUUsed = 1020
+			in.CPUThrottled = 0
 			in.run(time.Minute)
 			in.reachLimit()
 			in.Waits.OnCPU = c.first

@@ -11,7 +11,9 @@ import (
 const (
 	// A throttled instance grows after growAfter if it uses saturatedPercent of its limit. Otherwise it grows after
 	// burstsFor, because one short burst can span two samples. These are two and four ticks, one of which may be early.
-	growAfter, burstsFor, saturatedPercent = 1500 * time.Millisecond, 3500 * time.Millisecond, 80
+	growAfter        = 1500 * time.Millisecond
+	burstsFor        = 3500 * time.Millisecond
+	saturatedPercent = 80
 	// An instance also grows if its limit is full for busyFor.
 	busyFor = 10 * time.Second
 	// reportFor is how long a finding outlasts its evidence, so that the controller sees it.
@@ -48,16 +50,20 @@ func (h *cpuHistory) decide(c Config, s *Sample) state.Demand {
 	}
 	if s.CPULimit != h.limit { // part of this sample was measured at the previous limit
 		h.need.resized(c, h.limit, s.CPULimit)
-		h.limit, h.shortage = s.CPULimit, cpuShortage{}
+		h.limit = s.CPULimit
+		h.shortage = cpuShortage{}
 		return steady()
 	}
+
 	interference, disturbed := s.Isolation.interference()
-	pileUp, atLimit := h.usual.add(s), s.throttled() || CPUFull(s.CPUUsed, h.limit)
+	pileUp := h.usual.add(s)
+	atLimit := s.throttled() || CPUFull(s.CPUUsed, h.limit)
 	if disturbed || pileUp { // waiting lowers usage
 		h.need.add(c, s, 0)
 	} else {
 		h.need.add(c, s, s.Length)
 	}
+
 	shortJob, mistaken := h.job.add(s)
 	h.shortage.starved = max(h.shortage.starved, mistaken)
 	h.shortage.add(c, s, shortJob)
@@ -73,6 +79,7 @@ func (h *cpuHistory) decide(c Config, s *Sample) state.Demand {
 	case atLimit && shortJob:
 		return keep(backgroundWork, "work outside statements has reached the limit, for less than "+backgroundFor.String())
 	}
+
 	if d := h.decrease(c); d.Wanted > 0 {
 		return d
 	}
@@ -111,6 +118,7 @@ func (h *cpuShortage) add(c Config, s *Sample, shortJob bool) {
 	if h.findingFor > 0 && h.finding.Reason == state.DemandIOLimit {
 		return
 	}
+
 	again := h.starved > 0 // one long sample is not enough
 	helps := s.suffers() && !s.waitsElsewhere() && !shortJob
 	h.starved = streak(h.starved, s.Length, helps && s.throttled())
@@ -128,6 +136,7 @@ func (h *cpuShortage) add(c Config, s *Sample, shortJob bool) {
 	default:
 		return
 	}
+
 	d.Wanted = s.usable(d.Wanted)
 	if s.CPUUsable > 0 && s.CPUUsable <= s.CPULimit {
 		sizing := c.Engine.Sizing()
@@ -140,9 +149,11 @@ func (h *cpuShortage) add(c Config, s *Sample, shortJob bool) {
 }
 
 func throttled(s *Sample, size int64) state.Demand {
-	reason, effect := state.DemandThrottled, "the effect on statements is unknown"
+	reason := state.DemandThrottled
+	effect := "the effect on statements is unknown"
 	if s.FallsBehind {
-		reason, effect = state.DemandReplicaLag, "the replica is falling behind"
+		reason = state.DemandReplicaLag
+		effect = "the replica is falling behind"
 	} else if total := s.Waits.total(); total > 0 {
 		effect = fmt.Sprintf("statements waited for a CPU for %.0f%% of their time", 100*s.Waits.ForCPU/total)
 	}

@@ -55,6 +55,7 @@ func (n *cpuNeed) add(c Config, s *Sample, length time.Duration) {
 		// A busy node lowers usage and hides bursts. Each waiting session could have used a CPU.
 		limit = max(limit, min(s.CPULimit, CPULimit(s.CPUUsed+int64(1000*w.ForCPU), c.Bursty)))
 	}
+
 	if s.cpu().ThrottledShare() >= burstShare && s.suffers() {
 		limit = max(limit, s.CPULimit)
 		n.burst = starvation{n.used.highest(c.ShrinkAfter), s.CPULimit, memory}
@@ -73,7 +74,8 @@ func (n *cpuNeed) resized(c Config, from, to int64) {
 	if last := n.lastStarved; to > from && last.remaining > 0 {
 		n.floor = starvation{last.used, min(last.limit, to), memoryPeriods * c.ShrinkAfter}
 	}
-	n.shrunk, n.age = to < from, 0
+	n.shrunk = to < from
+	n.age = 0
 }
 
 // hold returns for how long the need must have been low before a decrease.
@@ -83,7 +85,8 @@ func (n *cpuNeed) hold(c Config) time.Duration {
 
 // over returns the highest usage of a period, and the limit that would have been enough.
 func (n *cpuNeed) over(period time.Duration) (used, limit int64) {
-	used, limit = n.used.highest(period), n.needed.highest(period)
+	used = n.used.highest(period)
+	limit = n.needed.highest(period)
 	for _, s := range []starvation{n.floor, n.burst} {
 		if s.remaining > 0 && halfAsMuchAgain(used) >= s.used { // a similar load has similar bursts
 			limit = max(limit, s.limit)

@@ -12,13 +12,15 @@ const (
 	// readPeriod is the period over which disk reads are evaluated.
 	readPeriod = time.Minute
 	// A larger cache must reduce reads per statement to helpfulRatio, on average over trialPeriods once it is full.
-	helpfulRatio, trialPeriods = 0.9, 3
+	helpfulRatio = 0.9
+	trialPeriods = 3
 	// trialLasts lets a failed trial reach a weekly change window.
 	trialLasts = 8 * 24 * time.Hour
 	// Statements that read must end at least every maxReadGap. Otherwise the reads come from single scans.
 	maxReadGap = 15 * time.Second
 	// An OOM kill calls for growth for killReported. It prevents decreases until a monthly job has run again.
-	killReported, killRemembered = 24 * time.Hour, 35 * 24 * time.Hour
+	killReported   = 24 * time.Hour
+	killRemembered = 35 * 24 * time.Hour
 	// A server that rejects writes when its cache is full grows at dataFullPercent.
 	dataFullPercent = 80
 	// cacheFollowsWithin is how long after the limit the cache may be resized and read again.
@@ -79,8 +81,10 @@ type reads struct {
 
 func (r *reads) add(s *Sample) {
 	if r.length == 0 {
-		r.memoryUsed, r.unreclaimable = s.MemoryUsed, s.Unreclaimable
+		r.memoryUsed = s.MemoryUsed
+		r.unreclaimable = s.Unreclaimable
 	}
+
 	r.length += s.Length
 	r.statements += s.Statements
 	t := s.Finished
@@ -128,7 +132,8 @@ func (h *memoryHistory) decide(c Config, s *Sample) state.Demand {
 	isolation := s.Isolation
 	isolation.CPUNeighbor = false // it changes neither reads nor disk waits
 	if d, found := isolation.interference(); found {
-		h.shortage.reads, h.shortage.cache = reads{}, state.Demand{}
+		h.shortage.reads = reads{}
+		h.shortage.cache = state.Demand{}
 		return d
 	}
 
@@ -156,7 +161,8 @@ func (h *memoryHistory) decide(c Config, s *Sample) state.Demand {
 
 // emergency reports a lack of memory that ends processes or fails writes, whatever statements wait for.
 func (h *memoryHistory) emergency(c Config, s *Sample) (_ state.Demand, found bool) {
-	m, cache := s.atPeak(), s.Server
+	m := s.atPeak()
+	cache := s.Server
 	h.shortage.full = streak(h.shortage.full, s.Length, m.Least() > h.limit)
 	outdated := cache.Bytes == h.previousCache && h.need.elapsed < cacheFollowsWithin
 	dataPercent := 100 * cache.UsedBytes / max(1, cache.Bytes)
@@ -182,7 +188,9 @@ func (h *memoryHistory) emergency(c Config, s *Sample) (_ state.Demand, found bo
 // evaluateReads ends a period. It uses the bytes that statements read, because direct I/O causes no refaults.
 func (h *memoryHistory) evaluateReads(c Config, s *Sample) {
 	r := h.shortage.reads
-	h.shortage.reads, h.shortage.cache, h.wantedAt = reads{}, state.Demand{}, 0
+	h.shortage.reads = reads{}
+	h.shortage.cache = state.Demand{}
+	h.wantedAt = 0
 	// Disk waits include fsync, which no cache shortens, so the reads must be significant too.
 	diskBound := r.disk > r.total/4 && int64(r.bytes) > h.limit/100 && r.longestGap <= maxReadGap
 	if diskBound {

@@ -10,11 +10,13 @@ import (
 
 const (
 	// cpuUnit is the granularity of limits under systemd, in millicores.
-	cpuUnit, memoryUnit = 10, 16 << 20
+	cpuUnit    = 10
+	memoryUnit = 16 << 20
 	// busyPercent is the CPU usage above which a limit is too low.
 	busyPercent = 90
 	// Memory is full at fullPercent of what the server's cache leaves, and at the latest at criticalPercent of the limit.
-	fullPercent, criticalPercent = 85, 95
+	fullPercent     = 85
+	criticalPercent = 95
 	// In a new limit, unreclaimable memory takes at most targetPercent.
 	targetPercent = 70
 	// unknownCache is the size of a cache that is bounded, but whose bound only a login would show.

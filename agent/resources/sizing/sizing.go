@@ -85,6 +85,7 @@ func Decide(c Config, h History, s Sample) (Decision, History) {
 	if h.afterFault == 0 {
 		h.memory.kill.add(&s)
 	}
+
 	var d state.Demand
 	switch {
 	case h.afterFault > 0:
@@ -103,7 +104,9 @@ func Decide(c Config, h History, s Sample) (Decision, History) {
 		decision.Memory.Need = h.memory.least(&s)
 		return decision, h
 	}
-	h.cpu.shortage, h.memory.shortage = cpuShortage{}, memoryShortage{}
+
+	h.cpu.shortage = cpuShortage{}
+	h.memory.shortage = memoryShortage{}
 	return Decision{CPU: d, Memory: d}, h
 }
 

@@ -31,7 +31,9 @@ func newInstance() *instance {
 // working returns an instance that has answered statements for a few minutes.
 func working() *instance {
 	in := newInstance()
-	in.StatementsKnown, in.Statements, in.Waits = true, 100, Waits{OnCPU: 1.4}
+	in.StatementsKnown = true
+	in.Statements = 100
+	in.Waits = Waits{OnCPU: 1.4}
 	in.run(3 * time.Minute)
 	return in
 }
@@ -52,7 +54,8 @@ func requireDemand(t *testing.T, d state.Demand, reason state.DemandReason, want
 func TestThrottlingCausesOneLargeStep(t *testing.T) {
 	for _, tt := range []struct{ used, throttled, want int64 }{{2000, 300, 4000}, {2000, 30000, 8000}} {
 		in := newInstance()
-		in.CPUUsed, in.CPUThrottled = tt.used, tt.throttled
+		in.CPUUsed = tt.used
+		in.CPUThrottled = tt.throttled
 		requireDemand(t, in.run(time.Second).CPU, state.DemandSteady, 0)
 		requireDemand(t, in.run(time.Second).CPU, state.DemandThrottled, tt.want)
 		in.CPULimit = tt.want
@@ -62,7 +65,9 @@ func TestThrottlingCausesOneLargeStep(t *testing.T) {
 
 func TestSessionsBehindAThrottledLockHolderDoNotPreventGrowth(t *testing.T) {
 	in := newInstance()
-	in.CPUUsed, in.CPUThrottled, in.Waits = 2000, 500, Waits{OnCPU: 2, ForCPU: 2, Asleep: 60}
+	in.CPUUsed = 2000
+	in.CPUThrottled = 500
+	in.Waits = Waits{OnCPU: 2, ForCPU: 2, Asleep: 60}
 	requireDemand(t, in.run(2*time.Second).CPU, state.DemandThrottled, 4000)
 }
 
@@ -79,7 +84,9 @@ func TestWrongEvidenceChangesNothing(t *testing.T) {
 	} {
 		for _, load := range []int64{0, 2000} {
 			in := working()
-			in.CPUUsed, in.CPUThrottled, in.Statements = load, load, 10
+			in.CPUUsed = load
+			in.CPUThrottled = load
+			in.Statements = 10
 			change(&in.Sample)
 			requireDemand(t, in.run(time.Hour).CPU, reason, 0)
 		}
@@ -88,7 +95,9 @@ func TestWrongEvidenceChangesNothing(t *testing.T) {
 
 func TestAnIOLimitOutlastsItsSample(t *testing.T) {
 	in := newInstance()
-	in.CPUUsed, in.CPUThrottled, in.Isolation.AtIOLimit = 2000, 500, true
+	in.CPUUsed = 2000
+	in.CPUThrottled = 500
+	in.Isolation.AtIOLimit = true
 	in.run(time.Second)
 	in.Isolation.AtIOLimit = false
 	requireDemand(t, in.run(5*time.Second).CPU, state.DemandIOLimit, 0)
@@ -97,7 +106,9 @@ func TestAnIOLimitOutlastsItsSample(t *testing.T) {
 
 func TestCPUWaitsWithoutThrottlingChangeNothing(t *testing.T) {
 	in := working()
-	in.CPUUsed, in.Statements, in.Waits = 500, 30, Waits{OnCPU: 0.5, ForCPU: 4}
+	in.CPUUsed = 500
+	in.Statements = 30
+	in.Waits = Waits{OnCPU: 0.5, ForCPU: 4}
 	requireDemand(t, in.run(time.Hour).CPU, notThrottled, 0)
 }
 
@@ -114,7 +125,8 @@ func TestABusyNodeDoesNotCountAsLowUsage(t *testing.T) {
 		"slight waits":                   {Waits{OnCPU: 0.2, ForCPU: 0.1}, 1, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			in, calm := working(), Waits{OnCPU: 0.2}
+			in := working()
+			calm := Waits{OnCPU: 0.2}
 			in.CPUUsed = 200
 			shrink := false
 			for second := range 3600 {
@@ -134,9 +146,13 @@ func TestABusyNodeDoesNotCountAsLowUsage(t *testing.T) {
 
 func TestATableLockDoesNotCountAsLowUsage(t *testing.T) {
 	in := working()
-	in.CPUUsed, in.Statements, in.Waits = 0, 0, Waits{Asleep: 8}
+	in.CPUUsed = 0
+	in.Statements = 0
+	in.Waits = Waits{Asleep: 8}
 	requireDemand(t, in.run(5*time.Hour).CPU, state.DemandLockWaits, 0)
-	in.CPUUsed, in.Statements, in.Waits = 1000, 70, Waits{OnCPU: 1}
+	in.CPUUsed = 1000
+	in.Statements = 70
+	in.Waits = Waits{OnCPU: 1}
 	requireDemand(t, in.run(14*time.Minute).CPU, state.DemandSteady, 0)
 	require.Equal(t, state.DemandLowUsage, in.run(2*time.Minute).CPU.Reason)
 }
@@ -153,7 +169,9 @@ func TestPermanentWaitsDoNotPreventADecrease(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := tt.in
-			in.CPUUsed, in.Statements, in.Waits = 200, tt.statements, Waits{Asleep: tt.waiting}
+			in.CPUUsed = 200
+			in.Statements = tt.statements
+			in.Waits = Waits{Asleep: tt.waiting}
 			requireDemand(t, in.run(16*time.Minute).CPU, state.DemandLowUsage, 600)
 			in.Bursty = true
 			requireDemand(t, in.run(time.Second).CPU, state.DemandLowUsage, 800)
@@ -163,9 +181,12 @@ func TestPermanentWaitsDoNotPreventADecrease(t *testing.T) {
 
 func TestANeighborPreventsOnlyDecreases(t *testing.T) {
 	in := working()
-	in.CPUUsed, in.Isolation.CPUNeighbor = 100, true
+	in.CPUUsed = 100
+	in.Isolation.CPUNeighbor = true
 	requireDemand(t, in.run(time.Hour).CPU, state.DemandNoisyNeighbor, 0)
-	in.CPUUsed, in.CPUThrottled, in.Waits = 2000, 500, Waits{OnCPU: 2, ForCPU: 2}
+	in.CPUUsed = 2000
+	in.CPUThrottled = 500
+	in.Waits = Waits{OnCPU: 2, ForCPU: 2}
 	requireDemand(t, in.run(2*time.Second).CPU, state.DemandThrottled, 4000)
 }
 
@@ -176,13 +197,25 @@ func TestASideProcessCausesGrowthOnlyIfTheDatabaseSuffers(t *testing.T) {
 		wanted int64
 	}{
 		{func(*Sample) {}, backgroundWork, 0},
-		{func(s *Sample) { s.CPUThrottled, s.Statements, s.Waits.OnCPU = 0, 100, 0.02 }, backgroundWork, 0},
-		{func(s *Sample) { s.Statements, s.Waits.ForCPU = 5, 0.2 }, state.DemandThrottled, 4000},
-		{func(s *Sample) { s.CPUThrottled, s.Waits.OnCPU = 0, 1.9 }, state.DemandNearLimit, 3000},
+		{func(s *Sample) {
+			s.CPUThrottled = 0
+			s.Statements = 100
+			s.Waits.OnCPU = 0.02
+		}, backgroundWork, 0},
+		{func(s *Sample) {
+			s.Statements = 5
+			s.Waits.ForCPU = 0.2
+		}, state.DemandThrottled, 4000},
+		{func(s *Sample) {
+			s.CPUThrottled = 0
+			s.Waits.OnCPU = 1.9
+		}, state.DemandNearLimit, 3000},
 		{func(s *Sample) { s.FallsBehind = true }, state.DemandReplicaLag, 4000},
 	} {
 		in := newInstance()
-		in.StatementsKnown, in.CPUUsed, in.CPUThrottled = true, 2000, 500
+		in.StatementsKnown = true
+		in.CPUUsed = 2000
+		in.CPUThrottled = 500
 		tt.change(&in.Sample)
 		requireDemand(t, in.run(time.Minute).CPU, tt.reason, tt.wanted)
 	}
@@ -190,9 +223,11 @@ func TestASideProcessCausesGrowthOnlyIfTheDatabaseSuffers(t *testing.T) {
 
 func TestALimitThatThrottledBurstsIsAvoidedUntilTheLoadFalls(t *testing.T) {
 	in := newInstance()
-	in.CPUUsed, in.CPUThrottled = 200, 100
+	in.CPUUsed = 200
+	in.CPUThrottled = 100
 	requireDemand(t, in.run(4*time.Second).CPU, state.DemandThrottled, 4000)
-	in.CPULimit, in.CPUThrottled = 4000, 0
+	in.CPULimit = 4000
+	in.CPUThrottled = 0
 	requireDemand(t, in.run(20*time.Minute).CPU, state.DemandLowUsage, 3200)
 	in.CPULimit = 3200
 	requireDemand(t, in.run(12*time.Hour).CPU, state.DemandSteady, 0)
@@ -203,9 +238,11 @@ func TestALimitThatThrottledBurstsIsAvoidedUntilTheLoadFalls(t *testing.T) {
 func TestPeriodicBurstsKeepTheLimit(t *testing.T) {
 	in := newInstance()
 	for second := range 3600 {
-		in.CPUUsed, in.CPUThrottled = 0, 0
+		in.CPUUsed = 0
+		in.CPUThrottled = 0
 		if second%5 < 2 {
-			in.CPUUsed, in.CPUThrottled = 300, 600
+			in.CPUUsed = 300
+			in.CPUThrottled = 600
 		}
 
 		requireDemand(t, in.run(time.Second).CPU, state.DemandSteady, 0)
@@ -217,9 +254,11 @@ func TestAQuietPeriodBetweenBurstsKeepsTheLimit(t *testing.T) {
 	in.CPUUsed = 400
 	for _, quiet := range []time.Duration{10 * time.Minute, 10 * time.Minute, 40 * time.Minute} {
 		requireDemand(t, in.run(quiet).CPU, state.DemandSteady, 0)
-		in.CPUUsed, in.CPUThrottled = 500, 100
+		in.CPUUsed = 500
+		in.CPUThrottled = 100
 		in.run(time.Second)
-		in.CPUUsed, in.CPUThrottled = 400, 0
+		in.CPUUsed = 400
+		in.CPUThrottled = 0
 	}
 	requireDemand(t, in.run(25*time.Hour).CPU, state.DemandLowUsage, 1200)
 }
@@ -247,13 +286,16 @@ func TestAReversedDecreaseDelaysTheNext(t *testing.T) {
 func TestAnOOMKillCausesGrowthAndPreventsDecreases(t *testing.T) {
 	for fault, wanted := range map[bool]int64{false: 2048 * mi, true: 0} {
 		in := newInstance()
-		in.Unreclaimable, in.Fault = 100*mi, fault
+		in.Unreclaimable = 100 * mi
+		in.Fault = fault
 		in.run(time.Second)
-		in.KilledAt, in.Fault = 1024*mi, false
+		in.KilledAt = 1024 * mi
+		in.Fault = false
 		in.run(time.Second)
 		in.KilledAt = 0
 		require.Equal(t, wanted, in.run(time.Hour).Memory.Wanted)
-		in.MemoryLimit, in.Length = 2048*mi, 24*time.Hour
+		in.MemoryLimit = 2048 * mi
+		in.Length = 24 * time.Hour
 		require.Equal(t, fault, in.run(31*time.Second).Memory.Wanted > 0, "after a month")
 		require.Equal(t, state.DemandLowUsage, in.run(7*time.Second).Memory.Reason)
 	}
@@ -261,10 +303,13 @@ func TestAnOOMKillCausesGrowthAndPreventsDecreases(t *testing.T) {
 
 func TestRedisGrowsBeforeItRejectsWrites(t *testing.T) {
 	in := newInstance()
-	in.CacheFollows, in.Cache, in.Unreclaimable = true, 850*mi, 900*mi
+	in.CacheFollows = true
+	in.Cache = 850 * mi
+	in.Unreclaimable = 900 * mi
 	in.Server = state.ServerCache{Bytes: 850 * mi, UsedBytes: 850 * mi}
 	requireDemand(t, in.run(time.Hour).Memory, state.DemandSteady, 0)
-	in.Server.RejectsWrites, in.CacheFollows = true, false
+	in.Server.RejectsWrites = true
+	in.CacheFollows = false
 	requireDemand(t, in.run(time.Second).Memory, state.DemandCacheFull, 0)
 	in.CacheFollows = true
 	requireDemand(t, in.run(time.Second).Memory, state.DemandCacheFull, 2000*mi)
@@ -272,14 +317,16 @@ func TestRedisGrowsBeforeItRejectsWrites(t *testing.T) {
 	requireDemand(t, in.run(30*time.Second).Memory, state.DemandSteady, 0)
 	in.Server.Bytes = 1660 * mi
 	requireDemand(t, in.run(time.Hour).Memory, state.DemandSteady, 0)
-	in.Server.UsedBytes, in.Server.ForkBytes = 1160*mi, 800*mi
+	in.Server.UsedBytes = 1160 * mi
+	in.Server.ForkBytes = 800 * mi
 	requireDemand(t, in.run(2*time.Second).Memory, state.DemandNearLimit, 2800*mi)
 }
 
 func TestAFullBufferPoolIsNoShortage(t *testing.T) {
 	for _, pool := range []int64{768 * mi, unknownCache} {
 		in := newInstance()
-		in.Cache, in.Unreclaimable = pool, 920*mi
+		in.Cache = pool
+		in.Unreclaimable = 920 * mi
 		requireDemand(t, in.run(time.Hour).Memory, state.DemandSteady, 0)
 		in.Unreclaimable = 980 * mi
 		requireDemand(t, in.run(2*time.Second).Memory, state.DemandNearLimit, 1408*mi)
@@ -299,7 +346,8 @@ func TestOneLargeScanCausesNoGrowth(t *testing.T) {
 	for second := range 180 {
 		in.Finished = (state.TimeSplit{CPU: time.Second, DiskReadBytes: 8192})
 		if second == 90 {
-			in.Finished.Disk, in.Finished.DiskReadBytes = 80*time.Second, 4096*mi
+			in.Finished.Disk = 80 * time.Second
+			in.Finished.DiskReadBytes = 4096 * mi
 		}
 
 		require.Zero(t, in.run(time.Second).Memory.Wanted)
@@ -311,7 +359,8 @@ func TestMemoryTracksUnreclaimableUsage(t *testing.T) {
 	requireDemand(t, in.run(25*time.Hour).Memory, state.DemandSteady, 0)
 	in.Unreclaimable = 896 * mi
 	requireDemand(t, in.run(2*time.Second).Memory, state.DemandNearLimit, 1280*mi)
-	in.MemoryLimit, in.Unreclaimable = 1280*mi, 100*mi
+	in.MemoryLimit = 1280 * mi
+	in.Unreclaimable = 100 * mi
 	requireDemand(t, in.run(23*time.Hour).Memory, state.DemandSteady, 0)
 	requireDemand(t, in.run(2*time.Hour).Memory, state.DemandLowUsage, 1024*mi)
 	in.MemoryLimit = 1024 * mi
@@ -320,7 +369,8 @@ func TestMemoryTracksUnreclaimableUsage(t *testing.T) {
 
 func diskBound() *instance {
 	in := newInstance()
-	in.Statements, in.Finished = 1000, state.TimeSplit{CPU: time.Second, Disk: 3 * time.Second, DiskReadBytes: mi}
+	in.Statements = 1000
+	in.Finished = state.TimeSplit{CPU: time.Second, Disk: 3 * time.Second, DiskReadBytes: mi}
 	return in
 }
 
@@ -330,7 +380,9 @@ func TestCacheGrowthIsJudgedByReadsPerStatement(t *testing.T) {
 	} {
 		in := diskBound()
 		requireDemand(t, in.run(time.Minute).Memory, state.DemandCacheTooSmall, 1536*mi)
-		in.MemoryLimit, in.MemoryUsed, in.Statements = 1536*mi, 1500*mi, statements
+		in.MemoryLimit = 1536 * mi
+		in.MemoryUsed = 1500 * mi
+		in.Statements = statements
 		require.Equal(t, want, in.run(5*time.Minute).Memory.Reason)
 	}
 }
@@ -344,7 +396,8 @@ func TestACPUNeighborDoesNotDelayCacheGrowth(t *testing.T) {
 func TestOneGoodMinuteDoesNotProveThatACacheHelps(t *testing.T) {
 	in := diskBound()
 	in.run(time.Minute)
-	in.MemoryLimit, in.Statements = 1536*mi, 1200
+	in.MemoryLimit = 1536 * mi
+	in.Statements = 1200
 	in.run(time.Minute)
 	in.Statements = 1000
 	requireDemand(t, in.run(2*time.Minute).Memory, state.DemandCacheIneffective, 0)
@@ -374,7 +427,8 @@ func TestForecastMatchesTheAlert(t *testing.T) {
 	var f Forecast
 	add := func(minute, size int64) (state.Demand, time.Time) {
 		used := 70*gi + minute*gi/60
-		return f.Add(start.Add(time.Duration(minute)*time.Minute), state.Directory{SizeBytes: size, UsedBytes: used, AvailableBytes: size - used})
+		return f.Add(start.Add(time.Duration(minute)*time.Minute),
+			state.Directory{SizeBytes: size, UsedBytes: used, AvailableBytes: size - used})
 	}
 	// Less than a day is left after 6 hours, and the alert fires 30 minutes later.
 	for minute := range int64(390) {
@@ -382,6 +436,7 @@ func TestForecastMatchesTheAlert(t *testing.T) {
 		requireDemand(t, d, state.DemandSteady, 0)
 		require.Equal(t, minute < 5, full.IsZero())
 	}
+
 	d, full := add(391, 100*gi)
 	requireDemand(t, d, state.DemandFillingUp, 150*gi)
 	require.WithinDuration(t, start.Add(30*time.Hour), full, time.Minute)

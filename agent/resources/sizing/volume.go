@@ -12,7 +12,9 @@ import (
 
 const (
 	// The alert DBDiskSpace reads this forecast, and has the same thresholds.
-	trendPeriod, fullWithin, fillingFor = 6 * time.Hour, 24 * time.Hour, 30 * time.Minute
+	trendPeriod = 6 * time.Hour
+	fullWithin  = 24 * time.Hour
+	fillingFor  = 30 * time.Minute
 	// minFreePercent is twice the threshold of the alert DBDiskNearlyFull.
 	minFreePercent = 10
 	// minRatePeriod keeps a short bulk load from expanding a volume.

@@ -9,12 +9,15 @@ import (
 const (
 	// These are average numbers of sessions: those whose waits are named as a cause, and those which make a pile-up.
 	// One more waiting session, as in a leader election, is not a pile-up.
-	waitingSessions, pileUpSessions = 0.5, 1.5
+	waitingSessions = 0.5
+	pileUpSessions  = 1.5
 	// These are statements per second: the least that counts as a workload, and the rate at which some statements
 	// must arrive during any throttling.
-	minRate, constantRate = 0.5, 10
+	minRate      = 0.5
+	constantRate = 10
 	// These are the time constants of usualLoad, normally and during a pile-up.
-	usualOver, pileUpUsualOver = 30 * time.Second, 12 * time.Hour
+	usualOver       = 30 * time.Second
+	pileUpUsualOver = 12 * time.Hour
 )
 
 // Waits is statement time by cause, as the average number of sessions. Unknown is the time of long statements that
@@ -63,7 +66,8 @@ type usualLoad struct{ waiting, rate float64 }
 // add reports whether sessions pile up instead of doing their usual work, so that usage understates the demand.
 func (u *usualLoad) add(s *Sample) (pileUp bool) {
 	// CPU waits under throttling end with growth, so they must not become usual.
-	waiting, over := s.Waits.waiting(), usualOver
+	waiting := s.Waits.waiting()
+	over := usualOver
 	if s.throttled() {
 		waiting -= s.Waits.ForCPU
 	}

@@ -40,6 +40,7 @@ func (wr *Writer) protectDevices(unit string, update func() error) error {
 	if !resetsDevices(cgroups, unit) {
 		return update()
 	}
+
 	rules, err := keeper.ReadDeviceRules(cgroups.Dir("devices", unit))
 	if err != nil {
 		return err
@@ -50,6 +51,7 @@ func (wr *Writer) protectDevices(unit string, update func() error) error {
 	if finish, ok := wr.thawing.Load(unit); ok {
 		finish.(func())()
 	}
+
 	f, err := wr.armFreeze(unit, rules)
 	if err != nil {
 		return fmt.Errorf("protect the container's device rules: %w", err)
@@ -92,6 +94,7 @@ func (wr *Writer) armFreeze(unit string, rules *keeper.DeviceRules) (*freeze, er
 	if err != nil {
 		return nil, err
 	}
+
 	f := &freeze{
 		executor: executor.New(map[change.Class]change.Handler{change.Freeze: cgroup.Files{}}, markerOnly{}, wr.executor),
 		op: &change.Operation{
@@ -103,6 +106,7 @@ func (wr *Writer) armFreeze(unit string, rules *keeper.DeviceRules) (*freeze, er
 	if err := f.executor.Prepare(f.op); err != nil {
 		return nil, err
 	}
+
 	// apply sets the real deadline, because a watchdog can take seconds to start on a busy node.
 	duty := keeper.Duty{Changes: f.op.Changes, Devices: rules, Deadline: h.Uptime() + time.Minute}
 	return f, keeper.Arm(f.markers, h.CgroupRoot(), f.op.ID, duty)

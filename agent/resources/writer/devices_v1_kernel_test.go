@@ -29,9 +29,11 @@ func TestMain(m *testing.M) {
 
 func TestV1DeviceRulesSurviveAnUpdate(t *testing.T) {
 	const (
-		root, scope      = "/sys/fs/cgroup", "/db.scope"
-		devices, freezer = root + "/devices" + scope + "/devices.", root + "/freezer" + scope + "/freezer.state"
-		rule             = "c 1:3 rwm\n"
+		root    = "/sys/fs/cgroup"
+		scope   = "/db.scope"
+		devices = root + "/devices" + scope + "/devices."
+		freezer = root + "/freezer" + scope + "/freezer.state"
+		rule    = "c 1:3 rwm\n"
 	)
 	write := func(file, text string) { require.NoError(t, os.WriteFile(file, []byte(text), 0)) }
 	read := func(file string) string {

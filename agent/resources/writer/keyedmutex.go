@@ -38,11 +38,13 @@ func (l *KeyedMutex) use(id string) *keyedLock {
 	if l.by == nil {
 		l.by = map[string]*keyedLock{}
 	}
+
 	one := l.by[id]
 	if one == nil {
 		one = &keyedLock{}
 		l.by[id] = one
 	}
+
 	one.users++
 	return one
 }

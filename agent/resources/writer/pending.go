@@ -37,13 +37,16 @@ func (t *pendingUpdates) add(in *state.Instance, placed bool, err error) (newErr
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	readErr := t.read()
-	was, now := t.by[in.ID], pendingUpdate{Cgroup: in.Cgroup, Placed: placed}
+	was := t.by[in.ID]
+	now := pendingUpdate{Cgroup: in.Cgroup, Placed: placed}
 	if was.Cgroup.ID == in.Cgroup.ID {
 		now.Placed = placed || was.Placed
 	}
 	if err != nil {
-		now.lastErr, now.retryAt = err.Error(), time.Now().Add(RetryInterval)
+		now.lastErr = err.Error()
+		now.retryAt = time.Now().Add(RetryInterval)
 	}
+
 	t.by[in.ID] = now
 	return now.lastErr != was.lastErr, errors.Join(readErr, t.write())
 }

@@ -39,6 +39,7 @@ func (wr *Writer) Recover(records [][]byte) error {
 		if err != nil {
 			return err // not expected: recovery has already decoded this record once
 		}
+
 		wr.units.Invalidate(op.Instance)
 		done := op.BootID == wr.host.BootID() && op.Kind != kindReclaim && op.Deadline == 0 && complete(op)
 		if done {
@@ -51,11 +52,13 @@ func (wr *Writer) Recover(records [][]byte) error {
 		}
 		partial = append(partial, r)
 	}
+
 	slices.Reverse(partial)
 	undone, err := wr.rollback.Recover(partial, wr.host.BootID())
 	for _, op := range undone {
 		wr.logRollback(op)
 	}
+
 	for _, r := range partial {
 		op, derr := change.Decode(r)
 		if derr == nil && !slices.ContainsFunc(undone, func(u *change.Operation) bool { return u.ID == op.ID }) {
@@ -140,6 +143,7 @@ func (wr *Writer) retryRollback(op *change.Operation, why error) {
 			wr.retryRollback(op, err)
 			return
 		}
+
 		wr.units.Invalidate(op.Instance)
 		wr.logRollback(op)
 		wr.forgetInterrupted(op.ID)
@@ -147,7 +151,8 @@ func (wr *Writer) retryRollback(op *change.Operation, why error) {
 }
 
 func (wr *Writer) logRollback(op *change.Operation) {
-	wr.log.Info("operation rolled back", "component", "agent", "uid", op.ID, "kind", op.Kind, "instance", op.Instance, "reason", "recovered")
+	wr.log.Info("operation rolled back", "component", "agent", "uid", op.ID, "kind", op.Kind, "instance", op.Instance, "reason",
+		"recovered")
 }
 
 // Notes describes the interrupted changes that are not rolled back yet, and those that systemd has not recorded.

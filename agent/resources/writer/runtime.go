@@ -56,12 +56,15 @@ func NewRuntimeSync(w *Writer, runtime *cri.Runtime, faults Faults, kubelet Kube
 // Sync updates systemd and calls send with the container's current limits, including its cpuset if
 // placed is set. If that fails or a fault is active, the update is queued for Retry. An error means that
 // the runtime wrote different limits.
-func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool, send func(context.Context, string, cri.Place, cri.Limits) error) error {
+func (rs *RuntimeSync) Sync(
+	ctx context.Context, in *state.Instance, placed bool, send func(context.Context, string, cri.Place, cri.Limits) error,
+) error {
 	if resetsDevices(rs.host.Cgroups(), cgroup.ContainerPath(in.Cgroup.Path)) {
 		defer rs.syncUnits(in) // the runtime usually leaves nothing to copy to the scope
 	} else {
 		rs.syncUnits(in)
 	}
+
 	id := discovery.ContainerID(in.Cgroup.Path)
 	if id == "" {
 		return nil
@@ -72,6 +75,7 @@ func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool
 		}
 		return nil
 	}
+
 	var rewritten error
 	err := func() error {
 		defer rs.writer.Hold(in.ID)()
@@ -79,14 +83,17 @@ func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool
 		if err != nil {
 			return err
 		}
+
 		now, err := host.ReadCgroup(g)
 		if err != nil {
 			return err
 		}
+
 		own, err := g.OwnLimits()
 		if err != nil {
 			return err
 		}
+
 		l := cri.Limits{
 			CPUQuotaMicros: own.QuotaMicros, CPUPeriodMicros: own.PeriodMicros,
 			MemoryBytes: own.MemoryBytes, MemoryHighBytes: own.MemoryHighBytes,
@@ -97,14 +104,17 @@ func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool
 		if own.MemoryBytes == 0 {
 			l.MemoryBytes, l.MemorySwapBytes = rs.memoryWithSwap(ctx, id, now.MemoryLimitBytes)
 		}
+
 		if _, ok := rs.faults.ActiveOn(in.ID); ok { // a fault has started meanwhile
 			_, err := rs.pending.add(in, placed, nil)
 			return err
 		}
+
 		at := cri.Place{}
 		if placed {
 			at = cri.Place{CPUs: now.CPUs, Mems: now.MemoryNodes}
 		}
+
 		err = send(context.WithoutCancel(ctx), id, at, l)
 		rewritten = rs.checkUnchanged(in, g, now, own.MemoryHighBytes)
 		if _, ok := rs.runtime.How(); err == nil && ok { // without a connection, nothing was sent
@@ -118,10 +128,12 @@ func (rs *RuntimeSync) Sync(ctx context.Context, in *state.Instance, placed bool
 	case errors.Is(err, cri.ErrAway): // retried as soon as the runtime reconnects
 		_, err = rs.pending.add(in, placed, nil)
 	}
+
 	if err != nil {
 		newErr, saveErr := rs.pending.add(in, placed, err)
 		if newErr || saveErr != nil {
-			rs.log.Warn("cannot notify the container runtime; it might revert a resize or pin when it updates the container", "component", "cri", "instance", in.ID, "err", errors.Join(err, saveErr))
+			rs.log.Warn("cannot notify the container runtime; it might revert a resize or pin when it updates the container", "component",
+				"cri", "instance", in.ID, "err", errors.Join(err, saveErr))
 		}
 	}
 	return rewritten
@@ -156,10 +168,13 @@ func (rs *RuntimeSync) checkUnchanged(in *state.Instance, g *cgroup.Group, befor
 	if _, ok := rs.faults.ActiveOn(in.ID); ok {
 		return nil
 	}
+
 	if same {
 		return fmt.Errorf("the container runtime changed memory.high to %s during the update: upgrade the runtime", units.Memory(high))
 	}
-	return fmt.Errorf("the container runtime changed the limits during the update: they are now %s", host.DescribeSize(cgroup.Size{CPUMillicores: &now.CPUMillicores, MemoryBytes: &now.MemoryLimitBytes}))
+
+	return fmt.Errorf("the container runtime changed the limits during the update: they are now %s",
+		host.DescribeSize(cgroup.Size{CPUMillicores: &now.CPUMillicores, MemoryBytes: &now.MemoryLimitBytes}))
 }
 
 // Retry sends the queued updates that are due.
@@ -167,10 +182,12 @@ func (rs *RuntimeSync) Retry(ctx context.Context, now time.Time) {
 	if _, ok := rs.runtime.How(); !ok {
 		return
 	}
+
 	due, err := rs.pending.due(now)
 	if err != nil {
 		rs.log.Warn("the container runtime might miss pending updates", "component", "cri", "err", err)
 	}
+
 	for id, o := range due {
 		if _, ok := rs.faults.ActiveOn(id); ok || ctx.Err() != nil {
 			continue

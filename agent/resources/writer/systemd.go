@@ -97,14 +97,17 @@ func (u *Units) Probe() {
 	if !due || !u.systemd.Booted() {
 		return
 	}
+
 	version, err := u.systemd.Version()
 	c := state.Capability{Name: "systemd", OK: err == nil, Detail: "systemd " + version + " keeps the limits of resized pods"}
 	if err != nil {
 		c.Detail = "the agent rejects the growth of pods: " + units.OneLine(err)
 	}
+
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.probed, u.capabilities = time.Now(), []state.Capability{c}
+	u.probed = time.Now()
+	u.capabilities = []state.Capability{c}
 }
 
 // Capabilities returns the result of the last Probe, if there is one.
@@ -141,11 +144,14 @@ func (u *Units) recordResult(id string, err error) bool {
 		delete(u.stale, id)
 		return false
 	}
-	previous, now := u.stale[id].err, time.Now()
+
+	previous := u.stale[id].err
+	now := time.Now()
 	wait := RetryInterval
 	if errors.Is(err, errFreezeFailed) {
 		wait = freezeRetry
 	}
+
 	u.stale[id] = staleRecord{since: now, retry: now.Add(wait), err: units.OneLine(err)}
 	return u.stale[id].err != previous
 }
@@ -164,6 +170,7 @@ func (u *Units) due(snap *state.Snapshot, now time.Time) (due []*state.Instance)
 			}
 		}
 	}
+
 	maps.DeleteFunc(u.stale, func(_ string, s staleRecord) bool { return now.Sub(s.since) > forgetStale })
 	return due
 }
@@ -187,6 +194,7 @@ func (u *Units) resources(unit string, override cgroup.Size) (systemd.Resources,
 	if err != nil {
 		return systemd.Resources{}, err
 	}
+
 	cpus, errCPUs := numa.ParseCPUSet(s.CPUs)
 	mems, errMems := numa.ParseCPUSet(s.Mems)
 	return systemd.Resources{
@@ -223,6 +231,7 @@ func (h growFirst) Apply(c change.Change) error {
 		// This fails if the fault has frozen the container. RetryUnits then updates the scope afterwards.
 		_ = h.units.raise(growth.Path, growth.Size)
 	}
+
 	if err != nil {
 		return err
 	}
@@ -244,6 +253,7 @@ func (rs *RuntimeSync) syncUnits(in *state.Instance) {
 			err = errors.Join(err, rs.copyToSystemd(in.ID, cgroup.PodPath(in.Cgroup.Path)))
 		}
 	}
+
 	switch {
 	case errors.Is(err, errFaultActive):
 		units.Invalidate(in.ID)
@@ -256,6 +266,7 @@ func (rs *RuntimeSync) copyToSystemd(id, unit string) error {
 	if _, ok := rs.faults.ActiveOn(id); ok {
 		return errFaultActive
 	}
+
 	err := rs.writer.units.systemd.Update(path.Base(unit), func() (systemd.Resources, error) {
 		r, err := rs.writer.units.resources(unit, cgroup.Size{})
 		if _, ok := rs.faults.ActiveOn(id); ok { // a fault has started meanwhile

@@ -128,16 +128,19 @@ func (tx *Tx) Apply(ctx context.Context, kind string, in *state.InstanceStatus, 
 	if err != nil {
 		return nil, fmt.Errorf("%s %q: %w", kind, in.ID, err)
 	}
+
 	for _, part := range [][]change.FileChange{scopes, files} {
 		for i := range part {
 			op.Changes = append(op.Changes, change.Change{Class: change.File, File: &part[i]})
 		}
 	}
+
 	op.InsteadOf = tx.writer.superseded(op)
 	out := &Outcome{Instance: in.ID, Resources: in.Resources}
 	if err := tx.writer.execute(ctx, op, dryRun); err != nil {
 		return nil, fmt.Errorf("%s %q: %w", kind, in.ID, reject.Conflict(err))
 	}
+
 	for _, c := range op.Changes {
 		out.Changes = append(out.Changes, c.String())
 		if !dryRun {
@@ -147,13 +150,16 @@ func (tx *Tx) Apply(ctx context.Context, kind string, in *state.InstanceStatus, 
 	if dryRun {
 		return out, nil
 	}
+
 	if err := errors.Join(tx.writer.abandon(op.InsteadOf), tx.writer.executor.GiveUp(op.ID)); err != nil {
 		return nil, fmt.Errorf("%s %q: %w", kind, in.ID, err)
 	}
+
 	now, err := tx.writer.host.Stat(&in.Instance)
 	if err != nil {
 		return nil, fmt.Errorf("read back %q: %w", in.ID, err)
 	}
+
 	out.Resources = now
 	return out, nil
 }
@@ -162,7 +168,12 @@ func (tx *Tx) Apply(ctx context.Context, kind string, in *state.InstanceStatus, 
 // follows later.
 func (tx *Tx) Repair(ctx context.Context, id string, files []change.FileChange) error {
 	wr := tx.writer
-	op := &change.Operation{ID: fmt.Sprintf("repair-%s-%d", id, time.Now().UnixNano()), Kind: "resize", Instance: id, BootID: wr.host.BootID()}
+	op := &change.Operation{
+		ID:       fmt.Sprintf("repair-%s-%d", id, time.Now().UnixNano()),
+		Kind:     "resize",
+		Instance: id,
+		BootID:   wr.host.BootID(),
+	}
 	for i := range files {
 		op.Changes = append(op.Changes, change.Change{Class: change.File, File: &files[i]})
 	}
@@ -170,6 +181,7 @@ func (tx *Tx) Repair(ctx context.Context, id string, files []change.FileChange) 
 	if err := wr.rollback.Apply(ctx, op, false); err != nil {
 		return err
 	}
+
 	for _, c := range op.Changes {
 		wr.log.Info("limit repaired", "component", "agent", "instance", id, "change", c.String())
 	}
@@ -182,8 +194,10 @@ func (tx *Tx) WithInterrupted(files []change.FileChange, in *state.Instance, wan
 	for _, op := range tx.writer.interrupted {
 		for _, c := range op.Changes {
 			file := filepath.Base(c.File.Path)
-			asked := want.MemoryBytes != nil && strings.HasPrefix(file, "memory.") || want.CPUMillicores != nil && strings.HasPrefix(file, "cpu.")
-			if op.Instance == in.ID && asked && needsRollback(c.File) && !slices.ContainsFunc(files, func(f change.FileChange) bool { return f.Path == c.File.Path }) {
+			asked := want.MemoryBytes != nil && strings.HasPrefix(file, "memory.") ||
+				want.CPUMillicores != nil && strings.HasPrefix(file, "cpu.")
+			if op.Instance == in.ID && asked && needsRollback(c.File) &&
+				!slices.ContainsFunc(files, func(f change.FileChange) bool { return f.Path == c.File.Path }) {
 				files = append(files, change.FileChange{Path: c.File.Path, CgroupID: c.File.CgroupID, New: c.File.New})
 			}
 		}
@@ -219,6 +233,7 @@ func (wr *Writer) Reclaim(g *cgroup.Group, bytes int64, limit time.Duration) err
 	if !errors.Is(unable, cgroup.ErrByHigh) {
 		return unable
 	}
+
 	file, high, charged, err := g.HighControl()
 	if err != nil {
 		return unable
@@ -226,15 +241,20 @@ func (wr *Writer) Reclaim(g *cgroup.Group, bytes int64, limit time.Duration) err
 	if high > 0 {
 		charged = min(charged, high)
 	}
+
 	file.New = strconv.FormatInt(charged-bytes, 10)
 	op := &change.Operation{
-		ID: fmt.Sprintf("%s-%d-%d", kindReclaim, g.ID(), time.Now().UnixNano()), Kind: kindReclaim, Instance: g.Path(), BootID: wr.host.BootID(),
-		Changes: []change.Change{{Class: change.File, File: &file}},
+		ID:       fmt.Sprintf("%s-%d-%d", kindReclaim, g.ID(), time.Now().UnixNano()),
+		Kind:     kindReclaim,
+		Instance: g.Path(),
+		BootID:   wr.host.BootID(),
+		Changes:  []change.Change{{Class: change.File, File: &file}},
 	}
 	// Use the rollback executor, which preserves a value that another process writes meanwhile.
 	if err = wr.rollback.Apply(context.Background(), op, true); err == nil {
 		err = wr.rollback.Undo(op)
 	}
+
 	if errors.Is(err, executor.ErrOpen) {
 		wr.mu.Lock()
 		defer wr.mu.Unlock()

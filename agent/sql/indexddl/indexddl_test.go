@@ -30,8 +30,10 @@ func TestStatementsDoNothingTheSecondTime(t *testing.T) {
 	const execute = "', 'DO 0'); PREPARE ddl FROM @ddl; EXECUTE ddl; SET SESSION lock_wait_timeout = DEFAULT;"
 	const start = "SET SESSION lock_wait_timeout = 2; SET @ddl = IF("
 	for engine, want := range map[state.Engine][2]string{
-		state.PostgreSQL: {`CREATE INDEX CONCURRENTLY IF NOT EXISTS "x" ON "s"."it's" (a, b);`, `DROP INDEX CONCURRENTLY IF EXISTS "s"."x";`},
-		state.TiDB:       {"CREATE INDEX IF NOT EXISTS `x` ON `s`.`it's` (a, b);", "DROP INDEX IF EXISTS `x` ON `s`.`it's`;"},
+		state.PostgreSQL: {
+			`CREATE INDEX CONCURRENTLY IF NOT EXISTS "x" ON "s"."it's" (a, b);`, `DROP INDEX CONCURRENTLY IF EXISTS "s"."x";`,
+		},
+		state.TiDB: {"CREATE INDEX IF NOT EXISTS `x` ON `s`.`it's` (a, b);", "DROP INDEX IF EXISTS `x` ON `s`.`it's`;"},
 		state.MariaDB: {
 			"ALTER TABLE `s`.`it's` WAIT 2 ADD INDEX IF NOT EXISTS `x` (a, b)" + online + ";",
 			"ALTER TABLE `s`.`it's` WAIT 2 DROP INDEX IF EXISTS `x`" + online + ";",

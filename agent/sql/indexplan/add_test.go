@@ -48,7 +48,8 @@ func (w traffic) read(load float64, advised string, others ...string) traffic {
 	for _, keys := range append([]string{advised}, others...) {
 		need.Options = append(need.Options, &agentpb.IndexOption{Candidate: w.candidate(keys), Saving: 1})
 	}
-	w.Statements = append(w.Statements, &agentpb.WorkloadStatement{Digest: advised, Calls: 100, Load: load, Needs: []*agentpb.IndexNeed{need}})
+	w.Statements = append(w.Statements,
+		&agentpb.WorkloadStatement{Digest: advised, Calls: 100, Load: load, Needs: []*agentpb.IndexNeed{need}})
 	return w
 }
 

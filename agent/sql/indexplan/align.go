@@ -20,7 +20,8 @@ func (p *Plan) Align(reply *agentpb.QueryPlanReply) {
 		leftOut := slices.DeleteFunc(helping(p.LeftOut, reply, first), func(a Addition) bool { return !hasKeys(a) })
 
 		if len(leftOut) > 0 {
-			reply.Notes = append(reply.Notes, fmt.Sprintf("the database's index plan leaves out %s: %s", leftOut[0].Title(), leftOut[0].Reason))
+			reply.Notes = append(reply.Notes,
+				fmt.Sprintf("the database's index plan leaves out %s: %s", leftOut[0].Title(), leftOut[0].Reason))
 			if leftOut[0].Reason != reasonWrites {
 				aligned = append(aligned, entriesOf(own)...)
 			}
@@ -95,6 +96,7 @@ func entriesOf(x agentpb.AdvisedIndex) (all []*agentpb.IndexAdvice) {
 				Continues: true,
 			}
 		}
+
 		entry.Ddl = statement
 		all = append(all, entry)
 	}

@@ -17,7 +17,10 @@ import (
 const day = 24 * time.Hour
 
 // These stand for the days for which an index has been idle.
-const inUse, notCounted = -1, -2
+const (
+	inUse      = -1
+	notCounted = -2
+)
 
 // uses has the indexes of one table. Each letter of a name is a key, and a digit tells twins apart.
 type uses map[string]int

@@ -17,7 +17,9 @@ const (
 	Window = 1024
 
 	// Dead, Matched and Start are states, which index the rows. Dead and Matched are final.
-	Dead, Matched, Start = 0, 1, 2
+	Dead    = 0
+	Matched = 1
+	Start   = 2
 
 	// Begins flags a transition after which the statement can start.
 	Begins = 1 << 15
@@ -46,10 +48,12 @@ func Compile(expression string) (*Automaton, error) {
 	if err != nil {
 		return nil, fmt.Errorf("parse: %w", err)
 	}
+
 	prog, err := syntax.Compile(tree.Simplify())
 	if err != nil {
 		return nil, fmt.Errorf("compile: %w", err)
 	}
+
 	c := &compiler{prog: prog, numbers: map[string]uint16{}, seen: make([]uint32, len(prog.Inst))}
 	if err := c.classify(); err != nil {
 		return nil, err
@@ -90,6 +94,7 @@ func (c *compiler) classify() error {
 		default:
 			continue
 		}
+
 		name := fmt.Sprint(in.Op, in.Arg, in.Rune)
 		if _, ok := known[name]; !ok {
 			known[name] = len(readers)
@@ -97,6 +102,7 @@ func (c *compiler) classify() error {
 		}
 		reader[i] = known[name]
 	}
+
 	numbers := map[string]uint8{}
 	signature := make([]byte, len(readers))
 	for b := range 256 {
@@ -106,6 +112,7 @@ func (c *compiler) classify() error {
 				signature[i] = 1
 			}
 		}
+
 		class, ok := numbers[string(signature)]
 		if !ok {
 			if len(numbers) == end {
@@ -117,12 +124,14 @@ func (c *compiler) classify() error {
 		}
 		c.classes[b] = class
 	}
+
 	byReader := make([][]bool, len(readers))
 	for i, in := range readers {
 		for _, b := range c.samples {
 			byReader[i] = append(byReader[i], in.MatchRune(rune(b)))
 		}
 	}
+
 	c.reads = make([][]bool, len(c.prog.Inst))
 	for i := range reader {
 		if len(byReader) > 0 {
@@ -138,6 +147,7 @@ func (c *compiler) follow(s *subset, pc uint32) (begins bool, err error) {
 	if c.seen[pc] == c.walk {
 		return false, nil
 	}
+
 	c.seen[pc] = c.walk
 	in := &c.prog.Inst[pc]
 	switch in.Op {
@@ -168,6 +178,7 @@ func (c *compiler) number(s subset) (uint16, error) {
 	if len(s.reading) == 0 && !s.done {
 		return Dead, nil
 	}
+
 	slices.Sort(s.reading)
 	name := make([]byte, 0, 4*len(s.reading)+1)
 	for _, pc := range s.reading {
@@ -179,6 +190,7 @@ func (c *compiler) number(s subset) (uint16, error) {
 	if n, ok := c.numbers[string(name)]; ok {
 		return n, nil
 	}
+
 	if s.depth == Window {
 		c.cut = true
 		return Matched, nil
@@ -186,6 +198,7 @@ func (c *compiler) number(s subset) (uint16, error) {
 	if len(c.states) == maxStates {
 		return 0, ErrTooLong
 	}
+
 	n := uint16(len(c.states))
 	c.numbers[string(name)] = n
 	c.states = append(c.states, s)
@@ -198,6 +211,7 @@ func (c *compiler) build() (*Automaton, error) {
 	if _, err := c.follow(&first, uint32(c.prog.Start)); err != nil {
 		return nil, err
 	}
+
 	c.states = append(make([]subset, Start), first)
 	a := &Automaton{Classes: c.classes, Rows: make([][Width]uint16, Start)}
 	for n := Start; n < len(c.states); n++ {
@@ -207,6 +221,7 @@ func (c *compiler) build() (*Automaton, error) {
 		}
 		a.Rows = append(a.Rows, row)
 	}
+
 	a.Cut = c.cut
 	a.mergeAcceptingStates(len(c.samples))
 	return a, nil
@@ -250,6 +265,7 @@ func (a *Automaton) mergeAcceptingStates(classes int) {
 	for i := range a.Rows[Matched] {
 		a.Rows[Matched][i] = Matched
 	}
+
 	settled := map[uint16]bool{}
 	for n, row := range a.Rows[Start:] {
 		stays := row[end] == Matched
@@ -258,6 +274,7 @@ func (a *Automaton) mergeAcceptingStates(classes int) {
 		}
 		settled[uint16(n+Start)] = stays
 	}
+
 	for n := range a.Rows[Start:] {
 		for i, next := range a.Rows[n+Start][:classes] {
 			if settled[next&^Begins] {
@@ -270,15 +287,19 @@ func (a *Automaton) mergeAcceptingStates(classes int) {
 // Finds reports whether the automaton matches a statement, given its normalized text. An ellipsis in
 // that text can represent anything.
 func (a *Automaton) Finds(p Protocol, shown string) bool {
-	frame, end := "\x00\x00\x00\x00\x03", ""
+	frame := "\x00\x00\x00\x00\x03"
+	end := ""
 	if p == PostgreSQL {
-		frame, end = "Q\x00\x00\x00\x00", "\x00"
+		frame = "Q\x00\x00\x00\x00"
+		end = "\x00"
 	}
+
 	parts := strings.Split(shown, ellipsis)
 	if len(parts) == 1 {
 		_, ok := a.Match([]byte(frame + shown + end))
 		return ok
 	}
+
 	_, state := a.walk([]byte(frame + strings.TrimRight(parts[0], " ")))
 	states := []uint16{state}
 	for _, part := range parts[1:] {
@@ -308,12 +329,14 @@ func (a *Automaton) reachable(from []uint16) []uint16 {
 	seen := make([]bool, len(a.Rows))
 	add := func(s uint16) {
 		if !seen[s] && (s == Matched || s != Dead && a.advance(s, "\x01") == Dead) {
-			seen[s], all = true, append(all, s)
+			seen[s] = true
+			all = append(all, s)
 		}
 	}
 	for _, s := range from {
 		add(s)
 	}
+
 	for i := 0; i < len(all); i++ {
 		for _, class := range a.Classes[' ':] {
 			add(a.Rows[all[i]][class] &^ Begins)

@@ -47,13 +47,16 @@ func Open(statement string) bool {
 func Expression(p Protocol, statement string) (string, error) {
 	text := strings.TrimSpace(statement)
 	if len(text) > MaxStatement {
-		return "", fmt.Errorf("the statement has %d bytes, and at most %d can be matched: specify its beginning, followed by %s", len(text), MaxStatement, ellipsis)
+		return "", fmt.Errorf("the statement has %d bytes, and at most %d can be matched: specify its beginning, followed by %s", len(text),
+			MaxStatement, ellipsis)
 	}
+
 	begins := Open(text)
 	text = strings.TrimSpace(strings.TrimSuffix(strings.TrimSuffix(text, ellipsis), asciiEllipsis))
 	if text == "" {
 		return "", errors.New("the statement is empty")
 	}
+
 	switch p {
 	case PostgreSQL, MySQL:
 		return sqlExpression(p, text, begins)
@@ -91,10 +94,12 @@ func sqlTokens(p Protocol, text string, begins bool) ([]token, error) {
 	if begins {
 		text += "\n" + sentinel
 	}
+
 	normalized := string(sqltext.AppendNormalized(nil, dialects[p], []byte(text), 4*MaxStatement))
 	if at := strings.LastIndex(normalized, sentinel); begins && at >= 0 {
 		normalized = normalized[:at]
 	}
+
 	tokens := tokensOf(normalized)
 	marked := len(tokens) > 0 && tokens[len(tokens)-1].text == ellipsis
 	switch {
@@ -128,6 +133,7 @@ func sqlExpression(p Protocol, text string, begins bool) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	g := grammars[p]
 	var b strings.Builder
 	b.WriteString(`(?s)`)
@@ -136,6 +142,7 @@ func sqlExpression(p Protocol, text string, begins bool) (string, error) {
 	} else {
 		b.WriteString(myFrame)
 	}
+
 	b.WriteString(g.gap)
 	g.write(&b, tokens)
 	switch {
@@ -162,9 +169,11 @@ func redisExpression(text string) (string, error) {
 		}
 		names = append(names, `(?i:`+name+`)`)
 	}
+
 	if len(names) == 0 {
 		return "", errors.New("a command must start with its name, such as get")
 	}
+
 	names[0] = `(` + names[0] + `)`
 	return `(?s)(?:\*[0-9]+\r\n\$[0-9]+\r\n` + strings.Join(names, `\r\n\$[0-9]+\r\n`) + `\r\n|` +
 		strings.Join(names, ` +`) + `[ \r\n]).*`, nil

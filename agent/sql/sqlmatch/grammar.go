@@ -45,6 +45,7 @@ func tokensOf(text string) []token {
 				}
 				i++
 			}
+
 			i = min(i+1, len(text))
 			all = append(all, token{quoted, text[from:i]})
 			continue
@@ -53,6 +54,7 @@ func tokensOf(text string) []token {
 			all = append(all, token{sign, text[from:i]})
 			continue
 		}
+
 		for i < len(text) && inWord(text[i]) && !strings.HasPrefix(text[i:], ellipsis) {
 			i++
 		}
@@ -109,7 +111,8 @@ var grammars = map[Protocol]grammar{
 func newGrammar(lineComment, plain, text string) grammar {
 	var g grammar
 	blank := `(?:[ \t\r\n\f\v]|/\*(?:[^*]|\*+[^*/])*\*+/|` + lineComment + `)`
-	g.gap, g.separator = blank+`*`, blank+`+`
+	g.gap = blank + `*`
+	g.separator = blank + `+`
 	one := `(?:[0-9][0-9a-zA-Z_]*(?:\.[0-9a-zA-Z_]*)?|\.[0-9][0-9a-zA-Z_]*)(?:[eE][+-][0-9]+)?` +
 		`|(?i:null|true|false)|\\N|\?|\$[0-9]+|[:@][a-zA-Z0-9_]+|` + text
 	// Literals need a separator, because two adjacent quoted strings form one literal. The bounds of an
@@ -142,14 +145,18 @@ func (g grammar) write(b *strings.Builder, tokens []token) {
 			b.WriteString(`(?:` + g.separator + `(?:` + bare + `)|` + g.gap + `(?:\?|"(?:` + quoted + `)"|\x60(?:` + quoted + `)\x60))`)
 			continue
 		}
+
 		var end ending
 		if n := len(ends); n > 0 && (t.text == ")" || t.text == "]") {
-			end, ends = ends[n-1], ends[:n-1]
+			end = ends[n-1]
+			ends = ends[:n-1]
 		}
+
 		b.WriteString(end.before)
 		if i > 0 {
 			b.WriteString(g.between(tokens[i-1], t))
 		}
+
 		s := g.expression(t)
 		switch {
 		case i == 0:
@@ -159,6 +166,7 @@ func (g grammar) write(b *strings.Builder, tokens []token) {
 		case t.kind == literal && isSettingValue(tokens[start].text, tokens[i-1].text):
 			s = g.setting
 		}
+
 		b.WriteString(s + end.after)
 		if t.text == "(" || t.text == "[" {
 			ends = append(ends, g.ending(tokens, i))
@@ -198,6 +206,7 @@ func foldedName(tokens []token, start, i int) (bare, quoted string) {
 	if i == 0 || tokens[i].kind != literal {
 		return "", ""
 	}
+
 	const anyQuoted = `[^"\x60\x00]+`
 	last := i+1 == len(tokens) || tokens[i+1].text == ";" || tokens[i+1].text == "into"
 	switch first, before := tokens[start].text, tokens[i-1].text; {

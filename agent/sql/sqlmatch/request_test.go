@@ -26,7 +26,8 @@ func latin(b []byte) string {
 // TestAutomatonMatchesRegexp compares walks with the standard library's own.
 func TestAutomatonMatchesRegexp(t *testing.T) {
 	for _, e := range []string{
-		`abc`, `a*`, `(?s).*b.`, `(a|ab)(c|bcd)*`, `[^a-c]+x?`, `(?i:ab)c{2,3}`, `\x00[\x80-\xff]{2}`, `(?:a|b)*abb`, `a.{3}`, `(?s)'(?:[^'\\]|''|\\.)*'`, ``,
+		`abc`, `a*`, `(?s).*b.`, `(a|ab)(c|bcd)*`, `[^a-c]+x?`, `(?i:ab)c{2,3}`, `\x00[\x80-\xff]{2}`, `(?:a|b)*abb`, `a.{3}`,
+		`(?s)'(?:[^'\\]|''|\\.)*'`, ``,
 	} {
 		a, err := Compile(e)
 		require.NoError(t, err, e)
@@ -65,10 +66,12 @@ var frames = map[Protocol]map[string]func(string) []byte{
 		"query": func(s string) []byte { return pg('Q', s+"\x00") },
 		"parse": func(s string) []byte { return pipeline("S_1", s) },
 		"behind BEGIN": func(s string) []byte {
-			return append(append(append(pg('P', "\x00BEGIN\x00\x00\x00"), pg('B', "\x00\x00\x00\x00\x00\x00\x00\x00")...), pg('E', "\x00\x00\x00\x00\x00")...), pipeline("", s)...)
+			return append(append(append(pg('P', "\x00BEGIN\x00\x00\x00"), pg('B', "\x00\x00\x00\x00\x00\x00\x00\x00")...),
+				pg('E', "\x00\x00\x00\x00\x00")...), pipeline("", s)...)
 		},
 		"behind BEGIN by name": func(s string) []byte {
-			return append(append(append(pg('C', "SS_9\x00"), pg('B', "\x00S_4\x00\x00\x00\x00\x00\x00\x00")...), pg('E', "\x00\x00\x00\x00\x00")...), pipeline("S_2", s)...)
+			return append(append(append(pg('C', "SS_9\x00"), pg('B', "\x00S_4\x00\x00\x00\x00\x00\x00\x00")...),
+				pg('E', "\x00\x00\x00\x00\x00")...), pipeline("S_2", s)...)
 		},
 	},
 	MySQL: {
@@ -96,10 +99,13 @@ var statements = map[Protocol][]string{
 	PostgreSQL: append([]string{
 		`SELECT "Name" FROM "T" WHERE a = $1`, `select "Name" from "T" where a='x'`, `SELECT name FROM t WHERE a = E'it\'s' AND b = U&'x'`,
 		`SELECT a::int, b->>'x' FROM t WHERE b IS NOT NULL`, `SELECT ARRAY[1,2,3], a[1:2] FROM (VALUES (1,'a'),(2,'b')) AS v(x, y)`,
-		`INSERT INTO t VALUES ($1, $2, now())`, `INSERT INTO t VALUES ('a', '(b''', now()), ('c', 'd', now())`, `SELECT $tag$secret$tag$ FROM t`,
+		`INSERT INTO t VALUES ($1, $2, now())`, `INSERT INTO t VALUES ('a', '(b''', now()), ('c', 'd', now())`,
+		`SELECT $tag$secret$tag$ FROM t`,
 		`SAVEPOINT "s1_x2"`, `DECLARE "_curs_1" NO SCROLL CURSOR FOR SELECT 1`, `DECLARE c2 NO SCROLL CURSOR FOR SELECT 2`,
-		`FETCH 100 FROM "_curs_1"`, `FETCH 5 FROM c2`, `FETCH NEXT FROM c2`, `FETCH c2`, `FETCH 5 c2`, `CLOSE "_curs_1"`, `CLOSE alls`, `CLOSE ALL`,
-		`DELETE FROM t WHERE CURRENT OF c1`, `DELETE FROM t WHERE CURRENT OF "c2"`, `DEALLOCATE _pg3_0`, `DEALLOCATE a12`, `DEALLOCATE mine`,
+		`FETCH 100 FROM "_curs_1"`, `FETCH 5 FROM c2`, `FETCH NEXT FROM c2`, `FETCH c2`, `FETCH 5 c2`, `CLOSE "_curs_1"`, `CLOSE alls`,
+		`CLOSE ALL`,
+		`DELETE FROM t WHERE CURRENT OF c1`, `DELETE FROM t WHERE CURRENT OF "c2"`, `DEALLOCATE _pg3_0`, `DEALLOCATE a12`,
+		`DEALLOCATE mine`,
 		`SELECT a FROM t WHERE b IN ($1::varchar(20)) AND c`, `SELECT a FROM t WHERE b IN ($1::varchar(20), 'x'::varchar(3), NULL) AND c`,
 		`SELECT ARRAY[$1::timestamp with time zone]`, `SELECT ARRAY[$1::timestamp with time zone, $2::timestamp with time zone]`,
 		`SELECT ARRAY[[1, 2]]`, `SELECT ARRAY[[1, 2], [3, 4]]`,
@@ -113,13 +119,18 @@ var statements = map[Protocol][]string{
 }
 
 var common = []string{
-	"SELECT * FROM accounts WHERE id = 17", "select  *\nfrom accounts /* app=till */ where id=-5;", "SELECT * FROM accounts WHERE id = 17 FOR UPDATE",
-	"SELECT * FROM accounts", "SELECT * FROM accounts2 WHERE id = 17", "SELECT * FROM accounts WHERE id IN (1, 2, 3)", "SELECT * FROM accounts WHERE id IN (1)",
-	"UPDATE accounts SET balance = balance + 100.50 WHERE id = 17", "update accounts set balance=balance+1e-3 where id=18", "UPDATE accounts SET balance = 5 WHERE id = 17",
-	"INSERT INTO history (a, b, c) VALUES (1, 'x', NULL)", "INSERT INTO history (a, b, c) VALUES (1, 'x', 3), (2, 'it''s), (', 4)", "INSERT INTO history (a, b) VALUES (1, 'x')",
+	"SELECT * FROM accounts WHERE id = 17", "select  *\nfrom accounts /* app=till */ where id=-5;",
+	"SELECT * FROM accounts WHERE id = 17 FOR UPDATE",
+	"SELECT * FROM accounts", "SELECT * FROM accounts2 WHERE id = 17", "SELECT * FROM accounts WHERE id IN (1, 2, 3)",
+	"SELECT * FROM accounts WHERE id IN (1)",
+	"UPDATE accounts SET balance = balance + 100.50 WHERE id = 17", "update accounts set balance=balance+1e-3 where id=18",
+	"UPDATE accounts SET balance = 5 WHERE id = 17",
+	"INSERT INTO history (a, b, c) VALUES (1, 'x', NULL)", "INSERT INTO history (a, b, c) VALUES (1, 'x', 3), (2, 'it''s), (', 4)",
+	"INSERT INTO history (a, b) VALUES (1, 'x')",
 	"DELETE FROM history WHERE at < '2026-01-01' AND kind = 'a;b'", "BEGIN", "COMMIT", "commit;",
 	"SELECT t1.c2, a - 5, count(*) FROM t1 JOIN t2 USING (id) WHERE (a, b) IN ((1, 2), (3, 4)) ORDER BY 1 LIMIT 10, 20 -- end\n",
-	"SAVEPOINT s1", "savepoint active_record_2", "RELEASE SAVEPOINT s1", "RELEASE SAVEPOINT s2", "ROLLBACK TO SAVEPOINT s1", "ROLLBACK TO s2",
+	"SAVEPOINT s1", "savepoint active_record_2", "RELEASE SAVEPOINT s1", "RELEASE SAVEPOINT s2", "ROLLBACK TO SAVEPOINT s1",
+	"ROLLBACK TO s2",
 	"SELECT a IN (CAST(1 AS char(3)))", "SELECT a IN (CAST(1 AS char(3)), CAST('b' AS char(3)))", "SELECT a IN (DATE '2026-01-01')",
 	"SELECT a IN (DATE '2026-01-01', DATE '2026-01-02')", "COMMIT; -- it's done",
 	"/* first */ SELECT 1", "(SELECT a FROM t) UNION (SELECT b FROM u)",
@@ -139,7 +150,8 @@ func TestExpressionMatchesExactlyItsDigest(t *testing.T) {
 				require.NoError(t, err, asked)
 				for _, sent := range texts {
 					same := sqltext.Key(d, []byte(wanted)) == sqltext.Key(d, []byte(sent))
-					require.Equal(t, same, a.Finds(p, string(sqltext.AppendNormalized(nil, d, []byte(sent), 4096))), "%s, asked for %q, shown %q", p, asked, sent)
+					require.Equal(t, same, a.Finds(p, string(sqltext.AppendNormalized(nil, d, []byte(sent), 4096))),
+						"%s, asked for %q, shown %q", p, asked, sent)
 					for name, frame := range frames[p] {
 						if name == "behind BEGIN" && strings.EqualFold(wanted, "begin") {
 							continue // which is there
@@ -178,6 +190,7 @@ func TestBeginnings(t *testing.T) {
 			}
 		}
 	}
+
 	t.Run("a text that was cut is found by its beginning", func(t *testing.T) {
 		e, err := Expression(MySQL, "SELECT a FROM t WHERE b = 5 AND c = 6")
 		require.NoError(t, err)
@@ -281,10 +294,13 @@ func TestExpressionRefuses(t *testing.T) {
 		p               Protocol
 		statement, want string
 	}{
-		{MySQL, " ", "is empty"}, {MySQL, "…", "is empty"}, {PostgreSQL, "-1", "start with a keyword"}, {PostgreSQL, strings.Repeat("x", MaxStatement+1), "at most 4096"},
-		{MySQL, "select a, … from t where id = ?", "omission in the middle"}, {PostgreSQL, "select a, … from t where …", "omission in the middle"},
+		{MySQL, " ", "is empty"}, {MySQL, "…", "is empty"}, {PostgreSQL, "-1", "start with a keyword"},
+		{PostgreSQL, strings.Repeat("x", MaxStatement+1), "at most 4096"},
+		{MySQL, "select a, … from t where id = ?", "omission in the middle"},
+		{PostgreSQL, "select a, … from t where …", "omission in the middle"},
 		{PostgreSQL, "select a, ... from t", "omission in the middle"}, {MySQL, "select \ufffd from t", "not UTF-8"},
-		{Redis, "?", "start with its name"}, {Redis, "a\"b", "not a command name"}, {MongoDB, "a{", "not a command name"}, {"smtp", "helo", "cannot be matched"},
+		{Redis, "?", "start with its name"}, {Redis, "a\"b", "not a command name"}, {MongoDB, "a{", "not a command name"},
+		{"smtp", "helo", "cannot be matched"},
 	} {
 		_, err := Expression(c.p, c.statement)
 		require.ErrorContains(t, err, c.want, "%s %q", c.p, c.statement)
@@ -297,6 +313,7 @@ func FuzzExpression(f *testing.F) {
 			f.Add(string(p), s)
 		}
 	}
+
 	f.Add("redis", "GET ?")
 	f.Fuzz(func(t *testing.T, p, s string) {
 		e, err := Expression(Protocol(p), s)

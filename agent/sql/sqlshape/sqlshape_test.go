@@ -12,7 +12,10 @@ import (
 	"github.com/mooring-dev/mooring/cmd/test/kit/parsertest"
 )
 
-const pg, my = sqltext.PostgreSQL, sqltext.MySQL
+const (
+	pg = sqltext.PostgreSQL
+	my = sqltext.MySQL
+)
 
 func TestAStatementBecomesTheQueryThatFindsItsRows(t *testing.T) {
 	for _, c := range []struct {
@@ -23,7 +26,10 @@ func TestAStatementBecomesTheQueryThatFindsItsRows(t *testing.T) {
 		{pg, `select E'a\';', $q$ ; $q$, "a;" from t`, `select E'a\';', $q$ ; $q$, "a;" from t`},
 		{my, `select /*+ NO_ICP(t) */ 'a\';', "b;" from t # c`, `select /*+ NO_ICP(t) */ 'a\';', "b;" from t`},
 		{my, "select /*!40001 SQL_NO_CACHE */ a from t", "select SQL_NO_CACHE a from t"},
-		{pg, "select * from (select a from t for no key update of t skip locked) x for share limit 1", "select * from (select a from t) x limit 1"},
+		{
+			pg, "select * from (select a from t for no key update of t skip locked) x for share limit 1",
+			"select * from (select a from t) x limit 1",
+		},
 		{my, "select /*+ job #12 */ a from t for update", "select /*+ job #12 */ a from t"},
 		{my, "select a from t lock in share mode", "select a from t"},
 		{pg, "select substring(a from 1 for 2) from t", "select substring(a from 1 for 2) from t"},
@@ -82,6 +88,7 @@ func TestStructure(t *testing.T) {
 		for _, x := range s.Tables {
 			tables = append(tables, strings.TrimSuffix(strings.TrimPrefix(x.Schema+"."+x.Name, ".")+":"+x.Alias, ":"+x.Name))
 		}
+
 		for _, p := range s.Predicates {
 			operator := strings.Fields("equal in above below between prefix substring join null pattern unequal contains other")[p.Operator]
 			if p.Alternative {
@@ -184,6 +191,7 @@ func FuzzParse(f *testing.F) {
 	} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, d := range []sqltext.Dialect{pg, my} {
 			s, err := Parse(d, text)

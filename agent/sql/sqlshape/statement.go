@@ -54,6 +54,7 @@ func Parse(d sqltext.Dialect, text string) (*Statement, error) {
 	if !ok {
 		return nil, ErrUnreadable
 	}
+
 	for t.At(len(t.List) - 1).Is(";") {
 		t = t.slice(0, len(t.List)-1)
 	}
@@ -63,20 +64,24 @@ func Parse(d sqltext.Dialect, text string) (*Statement, error) {
 	if t.depth() > maxDepth {
 		return nil, errTooDeep
 	}
+
 	if t.At(0).Is("declare") {
 		t = t.from(t.find(0, "for") + 1)
 	}
+
 	t = t.from(t.skip(0)).withoutLocks()
 	verb := 0
 	if t.At(0).Is("with") {
 		verb = t.find(0, "select", "insert", "update", "delete", "merge")
 	}
+
 	with := t.slice(0, verb)
 	rest := t.from(verb)
 	if queries, ok := with.writesAsQueries(rest); ok {
 		with = queries
 		t = with.concat(rest)
 	}
+
 	s := &Statement{}
 	switch first := rest.At(0); {
 	case first.Is("merge"), with.HasWrite():
@@ -187,7 +192,8 @@ func (t Tokens) selectAll() Tokens {
 }
 
 func (s *Statement) update(t Tokens) Tokens {
-	start, set := t.skip(1, modifiers...), t.find(0, "set")
+	start := t.skip(1, modifiers...)
+	set := t.find(0, "set")
 	from := t.find(set, "from")
 	for from < len(t.List) && t.At(from-1).Is("distinct") {
 		from = t.find(from+1, "from")
@@ -197,7 +203,8 @@ func (s *Statement) update(t Tokens) Tokens {
 	s.Verb = Update
 	s.Target, _ = t.table(start)
 
-	query, assignments := t.selectAll(), t.slice(set+1, min(from, conditions))
+	query := t.selectAll()
+	assignments := t.slice(set+1, min(from, conditions))
 	for i := 0; i < len(assignments.List); i = assignments.find(i, ",") + 1 {
 		one := assignments.slice(i, assignments.find(i, ","))
 		equals := one.find(0, "=")
@@ -219,11 +226,13 @@ func (s *Statement) update(t Tokens) Tokens {
 }
 
 func (s *Statement) delete(t Tokens) Tokens {
-	from, end := t.find(0, "from"), t.find(0, "returning")
+	from := t.find(0, "from")
+	end := t.find(0, "returning")
 	using := t.find(from, "using")
 	if t.At(using+1).Is("(") && !t.At(using+2).Is("select", "values") { // it belongs to a join
 		using = end
 	}
+
 	s.Verb = Delete
 	s.Target, _ = t.table(t.skip(from+1, "only"))
 	switch query := t.selectAll().concat(t.words("FROM")); {
@@ -243,10 +252,12 @@ func (s *Statement) insert(t Tokens) Tokens {
 	for t.At(end).Is("on") && !t.At(end+1).Is("conflict", "duplicate") {
 		end = t.find(end+1, "on", "returning")
 	}
+
 	source := slices.IndexFunc(t.List, func(x sqltext.Token) bool { return x.Is("select", "with") })
 	if source < 0 || source > min(t.find(0, "values", "value", "set"), end) {
 		return Tokens{}
 	}
+
 	for t.At(source - 1).Is("(") {
 		source--
 	}

@@ -91,7 +91,9 @@ func (t Tokens) read(outer scope) (s Structure) {
 	if t.depth() > maxDepth {
 		return s
 	}
-	scopes, blocks := []scope{outer}, outer.block
+
+	scopes := []scope{outer}
+	blocks := outer.block
 	for i, x := range t.List {
 		top := &scopes[len(scopes)-1]
 		switch {
@@ -125,6 +127,7 @@ func (t Tokens) read(outer scope) (s Structure) {
 		}
 		s.readAfter(t, i, &scopes[len(scopes)-1])
 	}
+
 	for i := range slices.Backward(scopes) {
 		s.enter(&scopes[i], otherClause)
 	}
@@ -137,7 +140,8 @@ func (s *Structure) enter(in *scope, next clause) {
 		s.markAlternatives(in)
 	}
 	in.clause = next
-	in.first, in.ors = len(s.Predicates), nil
+	in.first = len(s.Predicates)
+	in.ors = nil
 }
 
 // search is equal for comparisons that search the same column in the same way.
@@ -257,7 +261,8 @@ func (t Tokens) table(i int) (table Table, ok bool) {
 		return table, false
 	}
 
-	table.Alias, end = table.Name, t.skip(end, "as")
+	table.Alias = table.Name
+	end = t.skip(end, "as")
 	if alias, ok := t.name(end); ok && !t.At(end).Is(notAlias...) {
 		table.Alias = alias
 	}
@@ -267,7 +272,8 @@ func (t Tokens) table(i int) (table Table, ok bool) {
 // column reads a column, and returns the index after it. That is i if there is none.
 func (t Tokens) column(i int) (c Column, end int) {
 	const maxBrackets = 3
-	start, open := i, 0
+	start := i
+	open := 0
 	for ; open < maxBrackets; open++ {
 		if t.At(i).Is("lower", "upper") && t.At(i+1).Is("(") && c.Function == "" {
 			c.Function = strings.ToLower(t.At(i).Text)
@@ -278,10 +284,12 @@ func (t Tokens) column(i int) (c Column, end int) {
 		}
 		i++
 	}
+
 	c.Qualifier, c.Name, end = t.qualified(i)
 	if end == i || t.At(i).Is("null", "true", "false", "not", "current_date", "current_timestamp") {
 		return c, start
 	}
+
 	for ; ; open-- {
 		if t.At(end).Is("::") && t.At(end+1).Is("text", "bpchar") { // PostgreSQL compares varchar as text
 			end += 2

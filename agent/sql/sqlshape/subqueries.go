@@ -94,7 +94,8 @@ func (r *rewriter) rewrite(t Tokens) {
 // rewriteBrackets takes the index of an opening bracket, and returns that of the closing one.
 func (r *rewriter) rewriteBrackets(t Tokens, i int, inFrom bool) (end int) {
 	end = t.find(i+1, ")")
-	before, last := t.At(i-1), len(r.out.List)-1
+	before := t.At(i - 1)
+	last := len(r.out.List) - 1
 	_, compared := comparisons[before.Text]
 	var prefix, suffix string
 	derived := false
@@ -102,10 +103,12 @@ func (r *rewriter) rewriteBrackets(t Tokens, i int, inFrom bool) (end int) {
 	case !t.opensSubquery(i):
 	case before.Is("exists") && (r.hasOr || !t.becomesJoin(i)):
 		r.out.List = r.out.List[:last]
-		prefix, suffix = "IF(RAND() < 0, EXISTS", ", 1)"
+		prefix = "IF(RAND() < 0, EXISTS"
+		suffix = ", 1)"
 	case before.Is("any", "some", "all") && !t.At(i-2).Is("union", "intersect", "except", "select"):
 		r.out.List = r.out.List[:last]
-		prefix, suffix = "? AND IF(RAND() < 0, RAND() IN", ", 1)"
+		prefix = "? AND IF(RAND() < 0, RAND() IN"
+		suffix = ", 1)"
 	case before.Is("in"):
 		left := last - 1
 		if r.out.At(left).Is("not") {
@@ -117,9 +120,11 @@ func (r *rewriter) rewriteBrackets(t Tokens, i int, inFrom bool) (end int) {
 	case inFrom, before.Is("as", "lateral"), i == 0 && t.find(0, "join") < len(t.List):
 		derived = true
 	case compared && t.endsOperand(end+1):
-		prefix, suffix = "? AND IF(RAND() < 0,", ", 1)"
+		prefix = "? AND IF(RAND() < 0,"
+		suffix = ", 1)"
 	default:
-		prefix, suffix = "IF(RAND() < 0,", ", NULL)"
+		prefix = "IF(RAND() < 0,"
+		suffix = ", NULL)"
 	}
 
 	if prefix == "" {

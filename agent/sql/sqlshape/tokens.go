@@ -130,12 +130,14 @@ func (t Tokens) qualified(i int) (qualifier, name string, end int) {
 	if !ok {
 		return "", "", i
 	}
+
 	for end = i + 1; t.At(end).Is("."); end += 2 {
 		next, ok := t.name(end + 1)
 		if !ok {
 			break
 		}
-		qualifier, name = name, next
+		qualifier = name
+		name = next
 	}
 	return qualifier, name, end
 }

@@ -17,15 +17,21 @@ func Analyze(d Dialect, text []byte) (Analysis, bool) {
 	if d.Engine() != MySQL && d.Engine() != PostgreSQL || bytes.HasPrefix(text, byteOrderMark) {
 		return Analysis{}, false
 	}
-	const usualLength, unlimited = 1024, 1 << 30
+
+	const (
+		usualLength = 1024
+		unlimited   = 1 << 30
+	)
 	var l lexer
 	l.begin(d, text)
 	l.keep = true
-	l.dst, l.limit = make([]byte, 0, min(len(text), usualLength)), unlimited
+	l.dst = make([]byte, 0, min(len(text), usualLength))
+	l.limit = unlimited
 	w := l.runClassifier()
 	if l.ambiguous || l.doubt || w.readsCasts {
 		return Analysis{}, false
 	}
+
 	w.blind = l.blind
 	return Analysis{
 		Key: finish(l.h), Normalized: l.dst, Does: w.deeds(d, text, l.gaveUp),

@@ -20,6 +20,7 @@ func IsBlock(d Dialect, text []byte) bool {
 	case !first.is("begin"):
 		return false
 	}
+
 	t := s.next()
 	for s.lexer.hint && t.kind != none {
 		t = s.next()

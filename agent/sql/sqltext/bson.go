@@ -38,17 +38,21 @@ func (s *bson) next() (e element, ok bool) {
 	if len(s.b) < 2 || s.b[0] == 0 {
 		return e, false
 	}
+
 	k := bytes.IndexByte(s.b[1:], 0)
 	if k < 0 {
 		return e, false
 	}
+
 	e = element{s.b[0], s.b[1 : 1+k], s.b[2+k:]}
 	n := bsonSize(e.kind, e.data)
 	if n < 0 || n >= len(e.data) {
 		s.b = nil
 		return e, n >= 0
 	}
-	e.data, s.b = e.data[:n], e.data[n:]
+
+	s.b = e.data[n:]
+	e.data = e.data[:n]
 	return e, true
 }
 
@@ -105,7 +109,8 @@ func (s *bson) nextDocument() (e element, ok bool) {
 		return e, false
 	}
 	n = min(n, len(s.b))
-	e, s.b = element{kind: bsonDocument, data: s.b[:n]}, s.b[n:]
+	e = element{kind: bsonDocument, data: s.b[:n]}
+	s.b = s.b[n:]
 	return e, true
 }
 

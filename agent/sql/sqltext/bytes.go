@@ -51,6 +51,7 @@ func classify() (t [256]class) {
 			t[c] = cOther
 		}
 	}
+
 	for k, s := range map[class]string{cOpen: "([", cClose: ")]", cComma: ",", cSemicolon: ";", cQuote: "'", cDouble: `"`,
 		cBacktick: "`", cSign: "+-", cSlash: "/", cStar: "*", cHash: "#", cDollar: "$", cQuestion: "?", cColon: ":",
 		cAt: "@", cDot: ".", cBackslash: `\`, cAmpersand: "&"} {
@@ -127,13 +128,15 @@ func zeroByte(x uint64) uint64 {
 
 // until returns the index of the first a or b at or after i, or len(s) if there is none.
 func until(s []byte, i int, a, b byte) int {
-	wa, wb := uint64(a)*ones, uint64(b)*ones
+	wa := uint64(a) * ones
+	wb := uint64(b) * ones
 	for ; len(s)-i >= 8; i += 8 {
 		x := binary.LittleEndian.Uint64(s[i:])
 		if m := zeroByte(x^wa) | zeroByte(x^wb); m != 0 {
 			return i + bits.TrailingZeros64(m)>>3
 		}
 	}
+
 	for ; i < len(s); i++ {
 		if s[i] == a || s[i] == b {
 			return i

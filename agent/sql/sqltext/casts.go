@@ -15,7 +15,8 @@ func (l *lexer) skipValues(i int) int {
 		l.classifier.readsCasts = true
 		return i
 	}
-	p, end := l.lookahead(), i
+	p := l.lookahead()
+	end := i
 	for j := l.listAt; ; j++ {
 		var ok bool
 
@@ -24,7 +25,9 @@ func (l *lexer) skipValues(i int) int {
 			return end
 		}
 
-		end, l.unclosed, l.highEscape = max(end, j), p.unclosed, l.highEscape || p.highEscape
+		end = max(end, j)
+		l.unclosed = p.unclosed
+		l.highEscape = l.highEscape || p.highEscape
 		if j == len(l.text) || l.text[j] != ',' {
 			return end
 		}
@@ -48,14 +51,16 @@ const maxTypeDepth = 2
 // value returns the end of the list element at i, and whether it is a literal with an optional cast. A
 // truncated element counts as a literal.
 func (l *lexer) value(i int) (int, bool) {
-	part, depth := partStart, 0
+	part := partStart
+	depth := 0
 	for i < len(l.text) {
 		e := i + 1
 		switch k := classes[l.text[i]]; {
 		case depth == 0 && (k == cComma || k == cClose):
 			return i, part >= partCast
 		case k == cOpen && part == partBracket:
-			part, depth = partLiteral, 1
+			part = partLiteral
+			depth = 1
 		case k == cOpen && part == partType && depth < maxTypeDepth:
 			depth++
 		case k == cClose && part == partType:
@@ -92,6 +97,7 @@ func (p valuePart) after(k kind, token []byte, depth int) (valuePart, bool) {
 	case p == partType:
 		return p, true
 	}
+
 	var buf [len("timestamp") + 1]byte
 	switch w := lower(buf[:0], token[:min(len(token), len(buf))]); string(w) {
 	case "cast":

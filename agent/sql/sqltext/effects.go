@@ -78,6 +78,7 @@ func (w *classifier) deeds(d Dialect, text []byte, gaveUp bool) Deeds {
 	if w.first == "" {
 		w.does |= Unclear
 	}
+
 	if w.privileges {
 		w.does |= Defines
 	}
@@ -130,7 +131,8 @@ func (w *classifier) recordEffect(s string, before kind) {
 		w.does |= Defines
 	case w.runs && known:
 		w.does |= does &^ Reads // ANALYZE TABLE returns no table data
-		w.runs, w.first = false, s
+		w.runs = false
+		w.first = s
 	case changesRows[s] && (before == opening || before == closing):
 		w.does |= Writes
 	case explains[w.first] && (s == "analyze" || s == "analyse"):
@@ -148,5 +150,7 @@ func (w *classifier) recordEffect(s string, before kind) {
 	case w.first == "prepare" && w.n <= 3 && s == "from", w.last == "execute" && s == "immediate":
 		w.does |= Unclear // the statement is a string, or even a variable
 	}
-	w.again, w.last = false, s
+
+	w.again = false
+	w.last = s
 }

@@ -90,6 +90,7 @@ func (l *lexer) literal() {
 	if l.pend != nothing && !l.flush() {
 		return
 	}
+
 	l.h = mix(l.h, tagLit)
 	l.prev = lit
 	if l.keep {
@@ -102,10 +103,12 @@ func (l *lexer) sign(c byte, glued bool) {
 	if l.pend != nothing && !l.flush() {
 		return
 	}
+
 	v := uint64(c)<<8 | tagSign
 	if glued {
 		v |= 1 << 16
 	}
+
 	l.h = mix(l.h, v)
 	l.prev = sign
 	if l.keep {
@@ -131,9 +134,13 @@ func (l *lexer) quotedName(b []byte) {
 	if l.pend != nothing && !l.flush() {
 		return
 	}
+
 	l.h = mix(l.h, uint64(len(b))<<8|tagQuoted)
 	l.chunks(b)
-	l.prev, l.last, l.lastAt, l.lastEnd = name, 0, 0, 0
+	l.prev = name
+	l.last = 0
+	l.lastAt = 0
+	l.lastEnd = 0
 	if l.keep {
 		l.writeName(b, false)
 	}
@@ -143,7 +150,8 @@ func (l *lexer) quotedName(b []byte) {
 func (l *lexer) giveUp() {
 	l.pend = nothing
 	l.h = mix(l.h, tagMark)
-	l.stop, l.gaveUp = true, true
+	l.stop = true
+	l.gaveUp = true
 	if l.keep {
 		l.write(sign, mark)
 	}
@@ -164,7 +172,8 @@ func (l *lexer) write(k kind, s string) {
 		l.dst = append(l.dst, ' ')
 	}
 	l.glue = k == opening || k == sign && (s == "." || s == "@")
-	l.shape, l.wordAt = k, len(l.dst)
+	l.shape = k
+	l.wordAt = len(l.dst)
 	l.dst = append(l.dst, s...)
 	l.fit()
 }
@@ -175,7 +184,10 @@ func (l *lexer) writeName(b []byte, fold bool) {
 	if l.spaced(name, "") {
 		l.dst = append(l.dst, ' ')
 	}
-	l.glue, l.shape, l.wordAt = false, name, len(l.dst)
+
+	l.glue = false
+	l.shape = name
+	l.wordAt = len(l.dst)
 	for len(b) > 0 {
 		c := b[0]
 		if c < utf8.RuneSelf {
@@ -187,11 +199,14 @@ func (l *lexer) writeName(b []byte, fold bool) {
 			case c < ' ' || c == 0x7f:
 				c = ' '
 			}
-			l.dst, b = append(l.dst, c), b[1:]
+			l.dst = append(l.dst, c)
+			b = b[1:]
 			continue
 		}
+
 		r, n := utf8.DecodeRune(b)
-		l.dst, b = utf8.AppendRune(l.dst, r), b[n:]
+		l.dst = utf8.AppendRune(l.dst, r)
+		b = b[n:]
 	}
 	l.fit()
 }
@@ -202,7 +217,8 @@ func (l *lexer) fit() {
 	switch n := len(l.dst) - l.base; {
 	case n > l.limit:
 		l.dst = append(l.dst[:l.border], mark...)
-		l.stop, l.keep = true, false
+		l.stop = true
+		l.keep = false
 	case n <= l.limit-len(mark):
 		l.border = len(l.dst)
 	}
@@ -213,6 +229,7 @@ func (l *lexer) spaced(k kind, s string) bool {
 	if l.glue || len(l.dst) == l.base {
 		return false
 	}
+
 	switch {
 	case k == opening && s == "(":
 		return l.shape != name || keywords[string(l.dst[l.wordAt:])]

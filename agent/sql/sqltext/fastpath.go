@@ -9,7 +9,8 @@ import "encoding/binary"
 // Short words and their separators take most of the time, so the loop handles them inline. Other tokens
 // use function calls, which the compiler moves off the hot path.
 func (l *lexer) plain(i int) int {
-	text, h := l.text[:len(l.text):len(l.text)], l.h
+	text := l.text[:len(l.text):len(l.text)]
+	h := l.h
 	for i < len(text) {
 		k := classes[text[i]]
 		if k != cWord {
@@ -68,13 +69,15 @@ func (l *lexer) plain(i int) int {
 		}
 		// Keep this store before the load below. Otherwise the compiler assembles the eight bytes one by
 		// one from those that shortWord has read.
-		l.lastAt, l.lastEnd = i, i+n
+		l.lastAt = i
+		l.lastEnd = i + n
 		w := fold(binary.LittleEndian.Uint64(text[i:i+8:i+8])) & firstBytes[n]
 		if w == reserved[w&15] {
 			break
 		}
 		h = mix(h, w)
-		l.last, l.prev = w, name
+		l.last = w
+		l.prev = name
 		i += n
 		if follow == cSpace {
 			i++
@@ -129,18 +132,26 @@ func (l *lexer) plainWord(h uint64, i, e int) (uint64, int) {
 	if e == 0 {
 		return h, 0
 	}
-	w, n := fold(load(l.text, i)), e-i
+
+	w := fold(load(l.text, i))
+	n := e - i
 	if n < 8 {
 		w &= firstBytes[n]
 		if w == reserved[w&15] {
 			return h, 0
 		}
 	}
+
 	h = mix(l.plainFlush(h), w)
 	if n >= 8 {
-		h, w = mixRest(h, l.text, i+8, e), 0
+		h = mixRest(h, l.text, i+8, e)
+		w = 0
 	}
-	l.last, l.prev, l.lastAt, l.lastEnd = w, name, i, e
+
+	l.last = w
+	l.prev = name
+	l.lastAt = i
+	l.lastEnd = e
 	return h, e
 }
 
@@ -201,6 +212,7 @@ func (l *lexer) plainSign(h uint64, i int, k class) (uint64, int) {
 	default:
 		return h, 0
 	}
+
 	h = mix(l.plainFlush(h), uint64(text[i])<<8|tagSign)
 	l.prev = is
 	return h, i + 1
@@ -241,6 +253,7 @@ func (l *lexer) plainString(i int) int {
 	if i > 0 && (text[i-1]|0x20 == 'e' || text[i-1]|0x20 == 'q') {
 		return 0
 	}
+
 	e := until(text, i+1, '\'', '\\') + 1
 	switch {
 	case e > len(text):

@@ -30,6 +30,7 @@ func TestNamesFold(t *testing.T) {
 			}
 			requireDigest(t, d, want, texts...)
 		}
+
 		requireDigest(t, d, "fetch forward ? from ?", "FETCH FORWARD 100 FROM c1", "FETCH FORWARD 5 FROM next")
 		requireDigest(t, d, "deallocate ?", "DEALLOCATE _pg3_0", "DEALLOCATE pdo_stmt_0000000a", "DEALLOCATE a12")
 		for _, s := range []string{
@@ -64,6 +65,7 @@ func TestListsWithCasts(t *testing.T) {
 		requireDigest(t, PostgreSQL, "select a = any (array["+want+"]), b", arrays...)
 		requireDigest(t, PostgreSQL, "insert into t values ("+want+", a) returning a, b", rows...)
 	}
+
 	requireDigest(t, MySQL, "a in (cast(? as char))", "a IN (CAST(? AS char))", "a IN (CAST(? AS char), NULL, CAST('x' AS char))")
 	requireDigest(t, PostgreSQL, "a in (? :: int)", "a IN (1::int)", "a IN (NULL, 1::int, 2, /* , */ 3::int)")
 	requireDigest(t, PostgreSQL, "array[[?]]", "ARRAY[[1, 2]]", "ARRAY[[1, 2], [3, 4]]")
@@ -96,6 +98,7 @@ func TestEscapedQuotes(t *testing.T) {
 		}
 		require.Equal(t, "select ?, …", norm(d|Complete, `SELECT 'a\' , secret -- ', b`), "both readings are well-formed")
 	}
+
 	requireDigest(t, MySQL|Complete, want, update(`'x'`, `'中\\'`, `'中\''`)...)
 	require.False(t, Sensitive(MySQL, []byte(`CALL p('it\'s', now())`)))
 	require.True(t, Sensitive(MySQL, []byte(`SELECT 'it\'s'; SET PASSWORD = 'x'`)))
@@ -118,6 +121,7 @@ func TestNamesInUTF8(t *testing.T) {
 	} {
 		require.Equal(t, want, norm(MySQL, in), "%q", in)
 	}
+
 	require.Equal(t, Reads, Does(MySQL, []byte("select `表` from t where a = '; drop table t'")))
 	require.Equal(t, Reads|Defines, Does(MySQL, []byte("select `表` = '`; drop table t -- '")))
 	require.Equal(t, Reads|Writes, Does(MySQL, []byte("with a as (select 1 `表` `x) delete from t where `c`")))

@@ -15,7 +15,9 @@ import (
 // what the lexer says about it or about a prefix of it.
 func survives(t require.TestingT, b []byte) {
 	c := &choices{b: b}
-	how, told, cut := c.next(), c.next(), int(c.next())<<8|int(c.next())
+	how := c.next()
+	told := c.next()
+	cut := int(c.next())<<8 | int(c.next())
 	s := server{pg: how&1 != 0, escapes: how&2 != 0, ansi: how&4 != 0, gbk: how&8 != 0}
 	d := s.dialect(told)
 	text, plain, markers := s.statement(c)
@@ -27,14 +29,17 @@ func survives(t require.TestingT, b []byte) {
 	for _, part := range Split(d|Complete, []byte(text+"\n;"+text)) {
 		require.Empty(t, leaked(norm(d|Complete, string(part)), plain, markers), "%+v %08b split\n%q", s, d, text)
 	}
+
 	prepare := "PREPARE s AS " + text
 	if !s.pg {
 		prepare = "PREPARE s FROM '" + strings.ReplaceAll(text, "'", "''") + "'"
 	}
+
 	for _, step := range Steps(d|Complete, []byte(prepare)) {
 		shown := step.Name + " " + norm(d|Complete, string(step.Text))
 		require.Empty(t, leaked(shown, "s "+plain, markers), "%+v %08b\n%q", s, d, prepare)
 	}
+
 	folded, _ := FoldTables([]byte(complete))
 	require.Empty(t, leaked(folded, plain, markers), "%+v %08b folded\n%q\n%q", s, d, text, folded)
 	short := string(AppendShortened(nil, d, []byte(text), 64+cut%64))
@@ -69,6 +74,7 @@ func FuzzNeverPanics(f *testing.F) {
 			f.Add(byte(d), []byte(s), 40)
 		}
 	}
+
 	f.Fuzz(func(t *testing.T, d byte, text []byte, limit int) {
 		limit = max(limit%2048, 0)
 		got := AppendNormalized(nil, Dialect(d), text, limit)
@@ -103,18 +109,22 @@ func FuzzCut(f *testing.F) {
 	f.Add([]byte("\x00\x05\x03\x01\x02\x03"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		c := &choices{b: b}
-		how, rows := c.next(), c.of(2) == 0
+		how := c.next()
+		rows := c.of(2) == 0
 		s := server{pg: how&1 != 0, escapes: how&2 != 0, ansi: how&4 != 0}
 		d := s.dialect(7)
-		head, list := "SELECT a FROM t WHERE b IN (", ""
+		head := "SELECT a FROM t WHERE b IN ("
+		list := ""
 		if rows {
 			head = "INSERT INTO t VALUES ("
 		}
+
 		first := len(head)
 		cast := []string{"%s", "%s", "%s::varchar(20)", "CAST(%s AS decimal(10, 2))"}[how>>3&3]
 		if rows {
 			cast = "%s"
 		}
+
 		for n := range 1 + c.of(6) {
 			if n > 0 && rows && c.of(3) == 0 {
 				list += ") , ("
@@ -126,7 +136,9 @@ func FuzzCut(f *testing.F) {
 				first += len(list)
 			}
 		}
-		want, text := norm(d, head+list+")"), head+list+")"
+
+		want := norm(d, head+list+")")
+		text := head + list + ")"
 		for n := first; n <= len(text); n++ {
 			require.Equal(t, want, norm(d, text[:n]), "%+v %q", s, text[:n])
 			require.Equal(t, key(d, text), key(d, text[:n]))
@@ -141,16 +153,20 @@ func FuzzNoArgumentSurvives(f *testing.F) {
 		c := &choices{b: b}
 		cut := int(c.next())<<8 | int(c.next())
 		m := [][]byte{c.marker(), c.marker(), c.marker()}
-		commands := []string{"SET", "MGET", "AUTH", "CONFIG", "object", "hello", "HSETEX", "FT.CONFIG", string(m[0]), "JSON." + string(m[0]),
+		commands := []string{"SET", "MGET", "AUTH", "CONFIG", "object", "hello", "HSETEX", "FT.CONFIG", string(m[0]),
+			"JSON." + string(m[0]),
 			"EVALSHA", "ARSET"}
 		args := []string{commands[c.of(len(commands))], string(m[0]), string(m[1]), string(m[2])}
 		find := doc(str([]string{"find", "delete", "createUser", "update"}[c.of(4)], "tab"),
-			sub("filter", str("a", string(m[0])), arr("$in", str("0", string(m[1])), sub("1", field(0x05, "b", le(len(m[2]))+"\x00"+string(m[2]))))),
-			arr("updates", sub("0", sub("q", str("c", string(m[0]))), sub("u", sub("$set", str("d", string(m[1])))))), str("$db", string(m[2])))
+			sub("filter", str("a", string(m[0])),
+				arr("$in", str("0", string(m[1])), sub("1", field(0x05, "b", le(len(m[2]))+"\x00"+string(m[2]))))),
+			arr("updates", sub("0", sub("q", str("c", string(m[0]))), sub("u", sub("$set", str("d", string(m[1])))))),
+			str("$db", string(m[2])))
 		statement := doc(sub("q", str("c", string(m[0]))), sub("u", str("f"+string(m[1]), string(m[2]))))
 		if c.of(2) == 0 {
 			find = doc(str("update", "tab")) + sequence([]string{"updates", string(m[0])}[c.of(2)], statement, statement)
 		}
+
 		for d, s := range map[Dialect]string{Redis: resp(args...), MongoDB: find} {
 			require.Empty(t, leaked(norm(d, s), "config object hello evalsha filter updates createuser", m), "%q", s)
 			head := s[:cut%(len(s)+1)]
@@ -166,11 +182,14 @@ func FuzzCommentsDoNotCount(f *testing.F) {
 		c := &choices{b: b}
 		s := server{pg: c.of(2) == 0}
 		text := commented[c.of(len(commented))]
-		before, behind := s.comment(c, c.marker()), s.comment(c, c.marker())
+		before := s.comment(c, c.marker())
+		behind := s.comment(c, c.marker())
 		if hasCode(before + behind) {
 			return
 		}
-		d, with := s.dialect(0), before+text+[]string{"", " ", ";", "; "}[c.of(4)]+behind
+
+		d := s.dialect(0)
+		with := before + text + []string{"", " ", ";", "; "}[c.of(4)] + behind
 		require.Equal(t, norm(d, text), norm(d, with), "%q", with)
 		require.Equal(t, key(d, text), key(d, with), "%q", with)
 	})

@@ -38,6 +38,7 @@ func (s server) dialect(told byte) Dialect {
 			d |= NoBackslash
 		}
 	}
+
 	if told&2 != 0 && !s.gbk {
 		d |= SafeCharset
 	}
@@ -53,7 +54,8 @@ func (s server) dialect(told byte) Dialect {
 
 // pieces are what markers are made of, besides plain bytes.
 var pieces = []string{"zq7x", "wk9v", "'", `"`, "`", `\`, "\xbf", "\x81", "\xfe", "*/", "/*", "-- ", "#", "$", "$$", "\n", "(", ")", ",",
-	";", "?", "'zq7x", "\\'", "\xbf\\", "\xbf`", "\xbf|", "\xe4\xb8\xad", "E'", "e", "q", "\r", "/*!", "/*+", "--", " ", "VALUES", "NULL", "\x00",
+	";", "?", "'zq7x", "\\'", "\xbf\\", "\xbf`", "\xbf|", "\xe4\xb8\xad", "E'", "e", "q", "\r", "/*!", "/*+", "--", " ", "VALUES",
+	"NULL", "\x00",
 	"中\\", "中'", "中`"}
 
 func (c *choices) marker() []byte {
@@ -80,14 +82,17 @@ func (s server) characters(m []byte) (out [][]byte) {
 			}
 			n = 2
 		}
-		out, m = append(out, m[:n]), m[n:]
+		out = append(out, m[:n])
+		m = m[n:]
 	}
 	return out
 }
 
 // literal writes m as a literal of the session.
 func (s server) literal(c *choices, m []byte) string {
-	prefix, q, escapes := "", byte('\''), s.escapes
+	prefix := ""
+	q := byte('\'')
+	escapes := s.escapes
 	switch c.of(7) {
 	case 0:
 		prefix = "N"
@@ -97,7 +102,8 @@ func (s server) literal(c *choices, m []byte) string {
 		}
 	case 2:
 		if s.pg {
-			prefix, escapes = "E", true
+			prefix = "E"
+			escapes = true
 		} else {
 			prefix = "_utf8"
 		}
@@ -110,6 +116,7 @@ func (s server) literal(c *choices, m []byte) string {
 			return tag + string(bytes.ReplaceAll(bytes.ReplaceAll(m, []byte("$"), nil), []byte{0}, nil)) + tag
 		}
 	}
+
 	out := append([]byte(prefix), q)
 	for _, ch := range s.characters(m) {
 		switch {
@@ -139,6 +146,7 @@ func (s server) name(c *choices) string {
 	case s.pg:
 		names = []string{"tab", "a1", "e", "x$y", `"we ird"`, `"q""q"`, `"a'b"`, "\xe4\xb8\xad", "a$b$c"}
 	}
+
 	n := names[c.of(len(names))]
 	if s.ansi && !s.pg && c.of(4) == 0 {
 		return `"a\"`
@@ -152,6 +160,7 @@ func (s server) comment(c *choices, m []byte) string {
 	for _, ch := range s.characters(m) {
 		chars = append(chars, ch...)
 	}
+
 	clean := strings.NewReplacer("*/", "", "/*", "", "*", "", "/", "", "!", "", "+", "")
 	block := clean.Replace(string(chars))
 	line := strings.NewReplacer("\n", "", "\r", "").Replace(string(chars))
@@ -198,6 +207,7 @@ func (s server) statement(c *choices) (text, plain string, markers [][]byte) {
 	if s.pg { // for which /*! is no code, and two strings in a line are no string
 		shape = strings.NewReplacer("/*!40101", "/*+", "L C L", "L C + L").Replace(shape)
 	}
+
 	for _, r := range shape {
 		switch r {
 		case 'N':
@@ -226,7 +236,8 @@ func (s server) statement(c *choices) (text, plain string, markers [][]byte) {
 // 0x80, that text holds and that is not in the words allowed there.
 func leaked(text string, allowed string, markers [][]byte) string {
 	low := func(s string) string { return string(lower(nil, []byte(s))) }
-	text, allowed = low(strings.ReplaceAll(text, "\ufffd", " ")), low(allowed)
+	text = low(strings.ReplaceAll(text, "\ufffd", " "))
+	allowed = low(allowed)
 	for _, m := range markers {
 		m := low(string(m))
 		for i := 0; i+4 <= len(m); i++ {
@@ -242,5 +253,6 @@ func leaked(text string, allowed string, markers [][]byte) string {
 
 // hasCode says whether servers may read a comment of text in two ways.
 func hasCode(text string) bool {
-	return strings.Contains(text, "it's") || (strings.Contains(text, "/*!") || strings.Contains(text, "/*+")) && strings.Contains(text, "*/")
+	return strings.Contains(text, "it's") ||
+		(strings.Contains(text, "/*!") || strings.Contains(text, "/*+")) && strings.Contains(text, "*/")
 }

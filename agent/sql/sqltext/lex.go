@@ -64,18 +64,25 @@ type lexer struct {
 }
 
 func (l *lexer) begin(d Dialect, text []byte) {
-	l.text, l.d = text, d
+	l.text = text
+	l.d = d
 	l.h = uint64(d & engines)
-	l.eEnd, l.signEnd, l.expect = -1, -1, firstWord
+	l.eEnd = -1
+	l.signEnd = -1
+	l.expect = firstWord
 	l.safe = d&SafeCharset != 0
-	pg, single := d&engines == PostgreSQL, unsure
+	pg := d&engines == PostgreSQL
+	single := unsure
 	switch d & Complete {
 	case Backslash:
 		single = yes
 	case NoBackslash:
 		single = no
 	}
-	l.pg, l.single, l.double = pg, single, single
+
+	l.pg = pg
+	l.single = single
+	l.double = single
 	l.names = d&QuotedNames != 0 || pg && d&QuotedStrings == 0
 	if single == yes && d&QuotedStrings == 0 {
 		l.double = unsure
@@ -122,6 +129,7 @@ func (l *lexer) sql() {
 		}
 		i = l.token(i)
 	}
+
 	if l.depth > 0 && !l.stop {
 		l.end()
 	}
@@ -187,12 +195,14 @@ func (l *lexer) cutElement(end int) bool {
 func (l *lexer) word(i int) int {
 	x := load(l.text, i)
 	n := wordBytes(x)
-	w, e := fold(x), i+n
+	w := fold(x)
+	e := i + n
 	if n < 8 {
 		w &= 1<<(8*uint(n)) - 1
 	} else {
 		e = wordEnd(l.text, e)
 	}
+
 	if e == len(l.text) {
 		if l.cutElement(e) {
 			l.literal()
@@ -203,6 +213,7 @@ func (l *lexer) word(i int) int {
 			return q
 		}
 	}
+
 	if (w == wNull || w == wTrue || w == wFalse) && (l.prev != name || l.last != wIs && l.last != wNot) {
 		l.literal()
 		return e
@@ -213,6 +224,7 @@ func (l *lexer) word(i int) int {
 		}
 		l.flush()
 	}
+
 	if l.blind && !l.stop {
 		l.giveUp()
 	}
@@ -237,7 +249,10 @@ func (l *lexer) hashWord(i, e int, w uint64) {
 		l.last = 0
 		l.h = mixRest(l.h, l.text, i+8, e)
 	}
-	l.prev, l.lastAt, l.lastEnd = name, i, e
+
+	l.prev = name
+	l.lastAt = i
+	l.lastEnd = e
 	if l.slow {
 		l.publishWord(l.text[i:e], before)
 	}
@@ -292,6 +307,7 @@ func (l *lexer) comma(i int) int {
 	if l.pend != nothing && !l.flush() {
 		return i
 	}
+
 	switch {
 	case l.prev == lit && !l.typed():
 		l.pend = afterLit
@@ -334,18 +350,23 @@ func (l *lexer) open(i int) int {
 func (l *lexer) enter(i int) {
 	c := l.text[i]
 	if l.prev == name && (l.last == wIn || l.last == wArray && c == '[') {
-		l.listAt, l.listDepth = i+1, l.depth+1
+		l.listAt = i + 1
+		l.listDepth = l.depth + 1
 	}
+
 	row := l.prev == name && (l.last == wValues || l.last == wValue) || l.prev == opening && l.listed()
 	if l.depth < 64 {
 		bit := uint64(1) << l.depth
-		l.rows, l.lists, l.square = l.rows&^bit, l.lists&^bit, l.square&^bit
+		l.rows = l.rows &^ bit
+		l.lists = l.lists &^ bit
+		l.square = l.square &^ bit
 		if row {
 			l.rows |= bit
 		}
 		if row || c == '[' || l.prev == name && l.last == wIn {
 			l.lists |= bit
 		}
+
 		if c == '[' {
 			l.square |= bit
 		}

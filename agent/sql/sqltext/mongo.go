@@ -26,7 +26,8 @@ var mongoOther = set(`abortTransaction authenticate buildInfo buildinfo bulkWrit
 var mongoSecrets = set("authenticate createRole createUser getnonce hello isMaster ismaster saslContinue saslStart setParameter updateRole updateUser usersInfo")
 
 // mongoShaped contains the command fields whose structure is part of the digest.
-var mongoShaped = set("filter query q u sort projection pipeline updates deletes key keys hint limit skip collection fields update remove new upsert multi")
+var mongoShaped = set(
+	"filter query q u sort projection pipeline updates deletes key keys hint limit skip collection fields update remove new upsert multi")
 
 // mongoWrites are the fields that hold the statements of a write.
 var mongoWrites = set("updates deletes")
@@ -45,6 +46,7 @@ func (l *lexer) mongo() {
 		l.literal()
 		return
 	}
+
 	l.mongoName(cmd.name)
 	if mongoSecrets[string(cmd.name)] {
 		return
@@ -59,6 +61,7 @@ func (l *lexer) mongo() {
 		*l = inner
 		return
 	}
+
 	for !l.stop {
 		e, ok := s.next()
 		if !ok {
@@ -68,11 +71,13 @@ func (l *lexer) mongo() {
 		if !mongoShaped[string(e.name)] || string(e.name) == "collection" && string(cmd.name) != "getMore" {
 			continue
 		}
+
 		l.mongoName(e.name)
 		if string(e.name) == "collection" {
 			l.mongoCollection(e)
 			continue
 		}
+
 		l.sign(':', false)
 		if e.kind == bsonArray && mongoWrites[string(e.name)] {
 			l.mongoStatements(bsonOf(e.data), false)
@@ -115,12 +120,14 @@ func (l *lexer) mongoStatements(s bson, sequence bool) {
 		if !ok || n > 0 && bsonSize(e.kind, e.data) > len(e.data) {
 			break
 		}
+
 		p := l.lookahead()
 		if shape := p.mongoElement(bsonArray, e, false, 1, 0); !slices.Contains(shapes, shape) {
 			shapes = append(shapes, shape)
 			l.mongoElement(bsonArray, e, false, 1, 0)
 		}
 	}
+
 	if !l.stop {
 		l.bracket(closing, ']')
 	}
@@ -156,12 +163,17 @@ func (l *lexer) mongoValue(e element, update bool, depth int) {
 		l.literal()
 		return
 	}
-	c, d := byte('{'), byte('}')
+
+	c := byte('{')
+	d := byte('}')
 	if e.kind == bsonArray {
-		c, d = '[', ']'
+		c = '['
+		d = ']'
 	}
+
 	l.bracket(opening, c)
-	s, last := bsonOf(e.data), uint64(0)
+	s := bsonOf(e.data)
+	last := uint64(0)
 	for !l.stop {
 		f, ok := s.next()
 		if !ok {
@@ -169,6 +181,7 @@ func (l *lexer) mongoValue(e element, update bool, depth int) {
 		}
 		last = l.mongoElement(e.kind, f, update, depth, last)
 	}
+
 	if !l.stop {
 		l.bracket(closing, d)
 	}
@@ -194,6 +207,7 @@ func (l *lexer) mongoElement(in byte, f element, update bool, depth int, last ui
 		default:
 			l.mongoName(f.name)
 		}
+
 		l.sign(':', false)
 		if update {
 			l.literal()
@@ -203,11 +217,13 @@ func (l *lexer) mongoElement(in byte, f element, update bool, depth int, last ui
 			l.nestedKeys = before.nestedKeys
 		}
 	}
+
 	shape := l.h
 	if !l.stop && shape == last && (in == bsonArray || update) {
 		*l = before
 		return shape
 	}
+
 	l.h = mix(before.h, shape)
 	return shape
 }
@@ -217,6 +233,7 @@ func mongoField(b []byte) bool {
 	if len(b) == 0 || len(b) > 64 {
 		return false
 	}
+
 	digits := 0
 	for _, c := range b {
 		switch k := classes[c]; {
@@ -243,6 +260,7 @@ func mongoDoes(text []byte) Deeds {
 	if cmd, ok := s.next(); !ok || string(cmd.name) != "aggregate" {
 		return 0
 	}
+
 	for {
 		e, ok := s.next()
 		if !ok {
@@ -254,6 +272,7 @@ func mongoDoes(text []byte) Deeds {
 		if len(e.data) < 4 || int(binary.LittleEndian.Uint32(e.data)) > len(e.data) {
 			return Writes
 		}
+
 		for stages := bsonOf(e.data); ; {
 			stage, ok := stages.next()
 			if !ok {

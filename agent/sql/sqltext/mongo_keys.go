@@ -44,6 +44,7 @@ func isCommonField(name []byte) bool {
 		if i > start && !commonFieldWords[string(lower(nil, name[start:i]))] {
 			return false
 		}
+
 		start = i
 		if separates {
 			start++

@@ -47,6 +47,7 @@ func TestRedis(t *testing.T) {
 	} {
 		require.Equal(t, want, norm(Redis, in), "%q", in)
 	}
+
 	require.Equal(t, key(Redis, resp("SET", "a", "b")), key(Redis, resp("set", "c", "d", "NX")))
 	require.NotEqual(t, key(Redis, resp("GET", "a")), key(Redis, resp("DEL", "a")))
 }
@@ -71,11 +72,18 @@ func arr(name string, fields ...string) string { return field(bsonArray, name, d
 
 func TestMongoDB(t *testing.T) {
 	for _, c := range []struct{ in, want string }{
-		{doc(str("find", "orders"), sub("filter", str("a", "hunter2"), sub("b", i32("$gt", 5), arr("$in", i32("0", 1), i32("1", 2)))), i32("limit", 1), str("$db", "hunter2")),
+		{doc(str("find", "orders"), sub("filter", str("a", "hunter2"), sub("b", i32("$gt", 5), arr("$in", i32("0", 1), i32("1", 2)))),
+			i32("limit", 1), str("$db", "hunter2")),
 			"find orders filter: {a: ? b: {$gt: ? $in: [?]}} limit: ?"},
 		{doc(str("insert", "orders"), arr("documents", sub("0", str("hunter2", "x")))), "insert orders"},
-		{doc(str("update", "o"), arr("updates", sub("0", sub("q", i32("a", 1)), sub("u", sub("$set", str("hunter2", "x")))))), "update o updates: [{q: {a: ?} u: {$set: ?}}]"},
-		{doc(str("aggregate", "o"), arr("pipeline", sub("0", sub("$match", i32("a", 1))), sub("1", sub("$match", i32("a", 2))))), "aggregate o pipeline: [{$match: {a: ?}}]"},
+		{
+			doc(str("update", "o"), arr("updates", sub("0", sub("q", i32("a", 1)), sub("u", sub("$set", str("hunter2", "x")))))),
+			"update o updates: [{q: {a: ?} u: {$set: ?}}]",
+		},
+		{
+			doc(str("aggregate", "o"), arr("pipeline", sub("0", sub("$match", i32("a", 1))), sub("1", sub("$match", i32("a", 2))))),
+			"aggregate o pipeline: [{$match: {a: ?}}]",
+		},
 		{doc(field(0x12, "getMore", "12345678"), str("collection", "o")), "getMore collection o"},
 		{doc(i32("ping", 1), str("$db", "hunter2")), "ping"},
 		{doc(str("createUser", "hunter2"), str("pwd", "hunter2")), "createUser"},
@@ -90,6 +98,7 @@ func TestMongoDB(t *testing.T) {
 			}
 		}
 	}
+
 	find := func(v ...string) uint64 { return key(MongoDB, doc(str("find", "o"), sub("filter", v...))) }
 	require.Equal(t, find(str("a", "x")), find(i32("a", 5)))
 	require.NotEqual(t, find(i32("a", 5)), find(i32("b", 5)))
@@ -104,7 +113,10 @@ func sequence(name string, documents ...string) string {
 func TestMongoDBSequences(t *testing.T) {
 	byID := []string{sub("q", i32("_id", 1)), sub("u", sub("$set", str("hunter2", "x")))}
 	byName := []string{sub("q", str("name", "hunter2")), sub("u", sub("$inc", i32("n", 1)))}
-	const one, both = "{q: {_id: ?} u: {$set: ?}}", "{q: {_id: ?} u: {$set: ?}} {q: {name: ?} u: {$inc: ?}}"
+	const (
+		one  = "{q: {_id: ?} u: {$set: ?}}"
+		both = "{q: {_id: ?} u: {$set: ?}} {q: {name: ?} u: {$inc: ?}}"
+	)
 	for command, name := range map[string]string{"update": "updates", "delete": "deletes"} {
 		for want, cycle := range map[string][][]string{one: {byID}, both: {byID, byName}} {
 			want = command + " o " + name + ": [" + want + "]"
@@ -115,6 +127,7 @@ func TestMongoDBSequences(t *testing.T) {
 					elements = append(elements, sub(fmt.Sprint(i), cycle[i%len(cycle)]...))
 					documents = append(documents, doc(cycle[i%len(cycle)]...))
 				}
+
 				inline := doc(str(command, "o"), arr(name, elements...), str("$db", "shop"))
 				apart := doc(str(command, "o"), str("$db", "shop")) + sequence(name, documents...)
 				require.Equal(t, want, norm(MongoDB, inline))
@@ -131,8 +144,10 @@ func TestMongoDBSequences(t *testing.T) {
 }
 
 func TestSensitive(t *testing.T) {
-	for _, s := range []string{"CREATE USER a IDENTIFIED BY 'x'", "alter user a password expire", "SET PASSWORD = 'x'", "SET PASSWORD FOR a = 'x'",
-		"/*!50700 ALTER USER a */", "SELECT 1; DROP USER a", "GRANT SELECT ON a.* TO b IDENTIFIED BY 'x'", "CHANGE MASTER TO MASTER_PASSWORD='x'",
+	for _, s := range []string{"CREATE USER a IDENTIFIED BY 'x'", "alter user a password expire", "SET PASSWORD = 'x'",
+		"SET PASSWORD FOR a = 'x'",
+		"/*!50700 ALTER USER a */", "SELECT 1; DROP USER a", "GRANT SELECT ON a.* TO b IDENTIFIED BY 'x'",
+		"CHANGE MASTER TO MASTER_PASSWORD='x'",
 		"START SLAVE USER='a' PASSWORD='x'", "CREATE ROLE a PASSWORD 'x'", "create subscription s connection 'x'"} {
 
 		require.True(t, Sensitive(MySQL, []byte(s)), s)
@@ -140,7 +155,12 @@ func TestSensitive(t *testing.T) {
 	for _, s := range []string{"SELECT password FROM users", "UPDATE users SET password = 'x'", "BEGIN", "CREATE TABLE t (a int)", ""} {
 		require.False(t, Sensitive(PostgreSQL, []byte(s)), s)
 	}
-	for s, want := range map[string]bool{resp("AUTH", "x"): true, resp("GET", "x"): false, resp("CONFIG", "SET", "a", "b"): true, resp("CONFIG", "GET", "a"): false} {
+	for s, want := range map[string]bool{
+		resp("AUTH", "x"):               true,
+		resp("GET", "x"):                false,
+		resp("CONFIG", "SET", "a", "b"): true,
+		resp("CONFIG", "GET", "a"):      false,
+	} {
 		require.Equal(t, want, Sensitive(Redis, []byte(s)), s)
 	}
 	require.True(t, Sensitive(MongoDB, []byte(doc(i32("saslStart", 1)))))

@@ -38,7 +38,8 @@ func omittedTables(d Dialect, text []byte, truncated bool) (Omitted, bool) {
 	l.begin(d, text)
 	l.everyRow = true
 	l.print(nil, math.MaxInt)
-	whole, normalized := string(l.dst), normalizedOf(d, text)
+	whole := string(l.dst)
+	normalized := normalizedOf(d, text)
 	if truncated {
 		normalized += " " + mark
 	}

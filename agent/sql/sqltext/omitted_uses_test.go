@@ -100,7 +100,8 @@ func TestASchemaMatchesItsTables(t *testing.T) {
 }
 
 func TestRelations(t *testing.T) {
-	a, b := TableUse{Name: "a"}, TableUse{Schema: "s", Name: "b"}
+	a := TableUse{Name: "a"}
+	b := TableUse{Schema: "s", Name: "b"}
 	for text, want := range map[string][]Relation{
 		"CREATE TABLE IF NOT EXISTS a PARTITION OF s.b DEFAULT":         {{Table: a, Parent: b}},
 		"BEGIN; ALTER TABLE ONLY s.b ATTACH PARTITION a DEFAULT":        {{Table: a, Parent: b}},

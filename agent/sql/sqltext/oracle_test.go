@@ -44,6 +44,7 @@ func TestBlocksAreWrites(t *testing.T) {
 			assert.NotZero(t, Does(d, []byte(text))&Writes, text)
 			assert.Nil(t, Split(d, []byte(text)), text)
 		}
+
 		for _, text := range []string{
 			"BEGIN", "BEGIN ; SELECT 1; END", "BEGIN READ ONLY", "BEGIN /*T! PESSIMISTIC */", "BEGIN /*!90000 OPTIMISTIC */",
 			"BEGIN /*+ hint(1) */", `DECLARE "c" NO SCROLL CURSOR FOR SELECT 1`,

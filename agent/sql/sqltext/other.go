@@ -7,10 +7,12 @@ func (l *lexer) other(i int) int {
 	if e := l.comment(i); e > i {
 		return e
 	}
+
 	var follow class
 	if i+1 < len(l.text) {
 		follow = classes[l.text[i+1]]
 	}
+
 	switch classes[l.text[i]] {
 	case cSign:
 		if l.unary() && (follow == cDigit || follow == cDot) {
@@ -66,6 +68,7 @@ func (l *lexer) operator(i int) int {
 		l.giveUp()
 		return i
 	}
+
 	c := l.text[i]
 	l.sign(c, l.signEnd == i && glues(l.text[i-1], c))
 	l.signEnd = i + 1
@@ -131,7 +134,8 @@ func (l *lexer) at(i int, follow class) int {
 // number reads a literal that starts with a digit, including any word bytes that follow: 1.5e-3, 0xFF,
 // 0b1, 1_000. A MySQL identifier such as 1a also becomes a placeholder.
 func (l *lexer) number(i int) int {
-	text, e := l.text, i
+	text := l.text
+	e := i
 	plain := true // digits and dots only
 	for ; e < len(text); e++ {
 		c := text[e]
@@ -155,6 +159,7 @@ func (l *lexer) number(i int) int {
 		}
 		break
 	}
+
 	l.literal()
 	return e
 }
@@ -170,6 +175,7 @@ func (l *lexer) comment(i int) int {
 	if i+1 >= len(text) {
 		return i
 	}
+
 	switch next := text[i+1]; {
 	case c == '-' && next == '-':
 		if l.pg || i+2 >= len(text) || classes[text[i+2]] == cSpace {
@@ -213,7 +219,8 @@ func (l *lexer) block(i int) int {
 	if l.code {
 		l.enterBlindMode()
 	} else if n, hint := codeOpening(rest, l.pg); n > 0 {
-		l.code, l.hint = true, hint
+		l.code = true
+		l.hint = hint
 		if l.classifier != nil {
 			l.classifier.code = !hint && (l.classifier.n == 0 || l.pend == semicolon)
 		}
@@ -258,11 +265,13 @@ func codeOpening(rest []byte, pg bool) (n int, hint bool) {
 	} else {
 		return 0, false
 	}
+
 	if n < len(rest) && rest[n] == '[' {
 		if k := bytes.IndexByte(rest[n:min(len(rest), n+64)], ']'); k > 0 {
 			return n + k + 1, false
 		}
 	}
+
 	for n < len(rest) && classes[rest[n]] == cDigit {
 		n++
 	}

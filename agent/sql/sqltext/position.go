@@ -45,13 +45,16 @@ func (l *lexer) mustBeName(i, e int) bool {
 	if l.blind || l.code || l.doubt || l.unclosed || e-i > longestName || bytes.IndexByte(l.text[i:e], '\\') >= 0 {
 		return false
 	}
-	p, ahead := &l.position, l.lookahead()
+
+	p := &l.position
+	ahead := l.lookahead()
 	for p.at < i && !p.lost {
 		p.step(&ahead)
 	}
 	if p.lost || p.at != i || !p.known {
 		return false
 	}
+
 	qualifies := e+1 < len(l.text) && l.text[e] == '.' &&
 		(classes[l.text[e+1]] == cWord || l.text[e+1] == '"' || l.text[e+1] == '*')
 	// Failed statements are recorded too, so a value in place of an assignment must stay hidden.
@@ -61,7 +64,8 @@ func (l *lexer) mustBeName(i, e int) bool {
 
 // step consumes one token, comment or space.
 func (p *position) step(l *lexer) {
-	i, c := p.at, l.text[p.at]
+	i := p.at
+	c := l.text[p.at]
 	p.at = l.comment(i)
 	switch {
 	case p.at > i:
@@ -82,24 +86,31 @@ func (p *position) step(l *lexer) {
 // word consumes the word or number that starts at i.
 func (p *position) word(text []byte, i int) {
 	var buf [16]byte
-	w, in := lower(buf[:0], text[i:min(p.at, i+len(buf))]), &p.sections[p.depth]
+	w := lower(buf[:0], text[i:min(p.at, i+len(buf))])
+	in := &p.sections[p.depth]
 	last := p.last
-	p.wantsName, p.afterName, p.last = false, classes[text[i]] == cWord, load(w, 0)
+	p.wantsName = false
+	p.afterName = classes[text[i]] == cWord
+	p.last = load(w, 0)
 	if !p.started {
-		p.started, p.known = true, tableStatements[string(w)]
+		p.started = true
+		p.known = tableStatements[string(w)]
 	}
+
 	if *in == inAssignments && afterAssignments[string(w)] {
 		*in = inOther
 	}
 	if i > 0 && (text[i-1] == '.' || text[i-1] == '@' || text[i-1] == ':') {
 		return // not a keyword
 	}
+
 	switch string(w) {
 	case "select", "delete":
 		*in = inSelect
 	case "from":
 		if *in == inSelect && last != wDistinct {
-			*in, p.wantsName = inOther, true
+			*in = inOther
+			p.wantsName = true
 		}
 	case "join", "table":
 		p.wantsName = true
@@ -107,19 +118,24 @@ func (p *position) word(text []byte, i int) {
 		p.wantsName = *in != inSelect
 	case "update":
 		if *in != inSelect && last != wOn && last != wFor {
-			*in, p.wantsName = inUpdate, true
+			*in = inUpdate
+			p.wantsName = true
 		}
 	case "set":
 		if *in == inUpdate {
-			*in, p.wantsName = inAssignments, true
+			*in = inAssignments
+			p.wantsName = true
 		}
 	}
 }
 
 // sign consumes the punctuation or quoted text that starts with c.
 func (p *position) sign(c byte) {
-	in, afterName := &p.sections[p.depth], p.afterName
-	p.wantsName, p.afterName, p.last = false, c == '"' || c == '`', 0
+	in := &p.sections[p.depth]
+	afterName := p.afterName
+	p.wantsName = false
+	p.afterName = c == '"' || c == '`'
+	p.last = 0
 	switch classes[c] {
 	case cSemicolon:
 		*p = position{at: p.at}

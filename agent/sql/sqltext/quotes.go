@@ -9,7 +9,10 @@ import (
 const longestName = 256
 
 // enterBlindMode enters blind mode, in which only placeholders, commas and parentheses are emitted.
-func (l *lexer) enterBlindMode() { l.blind, l.special = true, true }
+func (l *lexer) enterBlindMode() {
+	l.blind = true
+	l.special = true
+}
 
 // markAmbiguous enters blind mode for an ambiguity that trying each reading may resolve.
 func (l *lexer) markAmbiguous() {
@@ -87,6 +90,7 @@ func (l *lexer) nameEnd(i int, q byte) (int, bool) {
 	if q == '`' && l.trailBacktick(i) {
 		l.enterBlindMode()
 	}
+
 	for j := i + 1; ; j += 2 {
 		k := bytes.IndexByte(l.text[j:], q)
 		if k < 0 {
@@ -94,6 +98,7 @@ func (l *lexer) nameEnd(i int, q byte) (int, bool) {
 			l.markUnterminated()
 			return len(l.text), false
 		}
+
 		j += k
 		if j+1 == len(l.text) || l.text[j+1] != q {
 			l.checkCommentEnd(i, j+1)
@@ -117,10 +122,12 @@ func (l *lexer) checkBackticks(i, j int) {
 	if l.doubt && !inert(name) {
 		l.markAmbiguous()
 	}
+
 	switch {
 	case !l.trailBacktick(j):
 	case utf8.Valid(name):
-		l.doubt, l.special = true, true
+		l.doubt = true
+		l.special = true
 	default:
 		l.enterBlindMode()
 	}
@@ -149,12 +156,14 @@ func (l *lexer) singleQuotedEnd(i int) int {
 		switch l.text[i-1] | 0x20 {
 		case 'e':
 			if l.pg {
-				mode, continued = l.prefixE(i-1), true
+				mode = l.prefixE(i - 1)
+				continued = true
 			}
 		case 'q': // q'[..]' of the Oracle modes
 			l.enterBlindMode()
 		}
 	}
+
 	e := l.str(i, '\'', mode)
 	l.eEnd = -1
 	if continued {
@@ -222,6 +231,7 @@ func (l *lexer) backslash(j int, q byte, mode escapes) int {
 	if mode == no || j+1 >= len(l.text) {
 		return j + 1
 	}
+
 	switch next := l.text[j+1]; {
 	case next == q && (mode == unsure || l.trail(j)):
 		l.markAmbiguous()
@@ -250,6 +260,7 @@ func (l *lexer) dollar(i int) int {
 		l.literal()
 		return e
 	}
+
 	e := l.dollarEnd(i)
 	if e > 0 {
 		l.literal()
@@ -264,6 +275,7 @@ func (l *lexer) dollarEnd(i int) int {
 	if i > 0 && text[i-1] >= 0x40 && !isWord(text[i-1]) && l.trail(i-1) {
 		l.enterBlindMode()
 	}
+
 	j := i + 1
 	if j < len(text) && classes[text[j]] == cDigit {
 		for j < len(text) && classes[text[j]] == cDigit {
@@ -274,9 +286,11 @@ func (l *lexer) dollarEnd(i int) int {
 		}
 		return j
 	}
+
 	for j < len(text) && (classes[text[j]] == cWord || classes[text[j]] == cDigit) {
 		j++
 	}
+
 	switch {
 	case j == len(text):
 		return j
@@ -286,11 +300,13 @@ func (l *lexer) dollarEnd(i int) int {
 		}
 		return 0
 	}
+
 	tag := text[i : j+1]
 	e := len(text)
 	if k := bytes.Index(text[j+1:], tag); k >= 0 {
 		e = j + 1 + k + len(tag)
 	}
+
 	l.checkCommentEnd(i, e)
 	return e
 }

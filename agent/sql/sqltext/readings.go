@@ -36,15 +36,19 @@ func readings(d Dialect, text []byte, guarded bool) []reading {
 		if r.single != r.double && len(all) > 0 && (l.names || !bytes.Contains(text, []byte(`\"`))) {
 			continue // the same as the first
 		}
-		r.text, r.guarded = text, guarded && !l.safe
+
+		r.text = text
+		r.guarded = guarded && !l.safe
 		all = append(all, r)
 		if bytes.IndexByte(text, '\\') < 0 {
 			break
 		}
 	}
+
 	if l.safe {
 		return all
 	}
+
 	modes := all
 	for _, lead := range leadBytes {
 		if masked := mask(text, lead, guarded); masked != nil {
@@ -78,8 +82,12 @@ func mask(text []byte, lead func(byte) bool, keepBackticks bool) []byte {
 func (l *lexer) assume(d Dialect, r reading) {
 	*l = lexer{}
 	l.begin(d, r.text)
-	l.single, l.double, l.safe = r.single, r.double, true
-	l.trial, l.special, l.guarded = true, true, r.guarded
+	l.single = r.single
+	l.double = r.double
+	l.safe = true
+	l.trial = true
+	l.special = true
+	l.guarded = r.guarded
 }
 
 // chooseReading chooses a reading for an ambiguous text and returns its key. Readings that mask backticks are
@@ -113,7 +121,8 @@ func agree(d Dialect, all []reading) (chosen reading, key uint64, ok bool) {
 
 		key = finish(l.h)
 		if !ok && !r.masked && !l.unclosed {
-			chosen, ok = r, true
+			chosen = r
+			ok = true
 		}
 	}
 	return chosen, key, ok
@@ -160,6 +169,7 @@ func inert(name []byte) bool {
 		if i > 0 {
 			before = name[i-1]
 		}
+
 		switch classes[c] {
 		case cWord, cSpace, cComma, cOpen, cClose, cDot, cOther, cSlash:
 		case cDigit:

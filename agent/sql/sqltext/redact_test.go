@@ -18,6 +18,7 @@ func TestOutline(t *testing.T) {
 	} {
 		assert.Equal(t, want, Outline(PostgreSQL, norm(PostgreSQL, text)), text)
 	}
+
 	assert.Equal(t, "FCALL …", Outline(Redis, norm(Redis, resp("FCALL", "hunter2", "0"))))
 	assert.Equal(t, "GET ?", Outline(Redis, "GET ?"))
 }
@@ -91,12 +92,18 @@ func TestTheValueOfASettingIsALiteral(t *testing.T) {
 func TestKeysOfSubdocumentsCanBeData(t *testing.T) {
 	find := func(fields ...string) string { return doc(str("find", "rooms"), sub("filter", fields...)) }
 	for command, want := range map[string]string{
-		find(sub("members.carla_mbeki", i32("$exists", 1))):                                                  "find rooms filter: {members.?: {$exists: ?}}",
-		find(sub("members", i32("carla", 1))):                                                                "find rooms filter: {members: {?: ?}}",
-		find(sub("seen", sub("$eq", i32("carla", 1))), i32("x", 1)):                                          "find rooms filter: {seen: {$eq: {?: ?}} x: ?}",
-		find(i32("pins.4711.createdAt", 1)):                                                                  "find rooms filter: {pins.?.createdAt: ?}",
-		find(arr("$or", sub("0", i32("address.zip_code", 1)))):                                               "find rooms filter: {$or: [{address.zip_code: ?}]}",
-		doc(str("delete", "rooms"), arr("deletes", sub("0", sub("q", i32("topic", 1), i32("by.carla", 1))))): "delete rooms deletes: [{q: {topic: ? by.?: ?}}]",
+		find(sub("members.carla_mbeki",
+			i32("$exists", 1))): "find rooms filter: {members.?: {$exists: ?}}",
+		find(sub("members",
+			i32("carla", 1))): "find rooms filter: {members: {?: ?}}",
+		find(sub("seen", sub("$eq", i32("carla", 1))),
+			i32("x", 1)): "find rooms filter: {seen: {$eq: {?: ?}} x: ?}",
+		find(i32("pins.4711.createdAt",
+			1)): "find rooms filter: {pins.?.createdAt: ?}",
+		find(arr("$or", sub("0", i32("address.zip_code",
+			1)))): "find rooms filter: {$or: [{address.zip_code: ?}]}",
+		doc(str("delete", "rooms"),
+			arr("deletes", sub("0", sub("q", i32("topic", 1), i32("by.carla", 1))))): "delete rooms deletes: [{q: {topic: ? by.?: ?}}]",
 	} {
 		assert.Equal(t, want, norm(MongoDB, command))
 	}
@@ -127,7 +134,8 @@ func TestAccounts(t *testing.T) {
 			"CREATE USER ann COMMENT 'hush'":                                           "create user ann comment ?",
 		},
 		MongoDB: {
-			doc(str("createUser", "ann"), str("pwd", "hush"), arr("roles", str("0", "read"), sub("1", str("role", "root"), str("db", "admin")))): "createUser ann pwd: ? roles: [read root@admin]",
+			doc(str("createUser", "ann"), str("pwd", "hush"), arr("roles", str("0", "read"),
+				sub("1", str("role", "root"), str("db", "admin")))): "createUser ann pwd: ? roles: [read root@admin]",
 		},
 		Redis: {resp("ACL", "SETUSER", "ann", ">hush"): "ACL SETUSER"},
 	} {

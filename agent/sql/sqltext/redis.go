@@ -45,7 +45,8 @@ var redisCommands = set(`acl append asking auth bgrewriteaof bgsave bitcount bit
 	tdigest.rank tdigest.reset tdigest.revrank tdigest.trimmed_mean`)
 
 // redisContainers contains the commands that take a subcommand from redisSubs.
-var redisContainers = set("acl client cluster command commandlog config debug function latency memory module object pubsub script sentinel slowlog xgroup xinfo")
+var redisContainers = set(
+	"acl client cluster command commandlog config debug function latency memory module object pubsub script sentinel slowlog xgroup xinfo")
 
 var redisSubs = set(`addslots addslotsrange bumpepoch caching cat channels ckquorum consumers count count-failure-reports countkeysinslot create
 	createconsumer delconsumer delete deluser delslots delslotsrange destroy docs doctor dryrun dump encoding exists failover fail
@@ -82,12 +83,14 @@ func (l *lexer) redis() {
 		l.literal()
 		return
 	}
+
 	var b [40]byte
 	name := lower(b[:0], cmd[:min(len(cmd), len(b))])
 	if !redisCommands[string(name)] {
 		l.literal()
 		return
 	}
+
 	l.redisWord(name)
 	list := redisLists[string(name)]
 	secret := redisSecret(cmd, sub)
@@ -102,12 +105,14 @@ func (l *lexer) redis() {
 			n--
 		}
 	}
+
 	if secret {
 		return
 	}
 	if list {
 		n = min(n, 1)
 	}
+
 	for range min(n, 2) {
 		l.prev = none
 		l.literal()
@@ -173,12 +178,14 @@ func redisCommand(text []byte) (cmd, sub []byte, args int) {
 			text = rest
 			continue
 		}
+
 		line, rest := redisLine(text)
 		n := redisNumber(line)
 		if n <= 0 {
 			text = rest
 			continue
 		}
+
 		cmd, rest = redisBulk(rest)
 		if n > 1 {
 			sub, _ = redisBulk(rest)
@@ -238,10 +245,12 @@ func redisInline(line []byte) (w inline) {
 		if len(line) == 0 || w.n == 3 {
 			return w
 		}
+
 		k := bytes.IndexAny(line, " \t\r\n")
 		if k < 0 {
 			k = len(line)
 		}
+
 		w.n++
 		switch w.n {
 		case 1:

@@ -93,7 +93,8 @@ func partitionsIn(normalized string) (found []Relation) {
 			continue
 		}
 
-		first, second := tables[0], tables[1]
+		first := tables[0]
+		second := tables[1]
 		at := slices.Index(tokens, "partition")
 		switch {
 		case tokenAt(tokens, at-1) == "attach":

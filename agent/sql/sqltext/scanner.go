@@ -29,7 +29,8 @@ func newScanner(d Dialect, text []byte) *scanner {
 func (s *scanner) next() scanned {
 	text := s.lexer.text
 	for s.at < len(text) {
-		i, c := s.at, text[s.at]
+		i := s.at
+		c := text[s.at]
 		s.at = max(i+1, s.lexer.comment(i))
 		switch {
 		case classes[c] == cSpace || s.at > i+1:

@@ -10,7 +10,8 @@ const everyTable = "*"
 
 // schemaUses returns a use of everyTable for each schema that a DDL statement changes as a whole.
 func schemaUses(d Dialect, tokens []string) (uses []TableUse) {
-	verb, object := tokenAt(tokens, 0), tokenAt(tokens, 1)
+	verb := tokenAt(tokens, 0)
+	object := tokenAt(tokens, 1)
 	changes := verb == "drop" || verb == "alter" || verb == "flashback"
 	grants := verb == "grant" || verb == "revoke"
 	everything := []TableUse{{Name: everyTable, Does: Defines}}
@@ -73,6 +74,7 @@ func schemaList(tokens []string) (uses []TableUse) {
 	if tokenAt(tokens, 0) == "if" && tokenAt(tokens, 1) == "exists" {
 		tokens = tokens[2:]
 	}
+
 	for i := 0; i < len(tokens); i += 2 {
 		if tokens[i] == placeholder {
 			return append(uses, unseen)
@@ -92,7 +94,8 @@ func movedTables(tokens []string, at int) []TableUse {
 
 // hidesTables reports whether a statement can use tables that its normalized text does not name.
 func hidesTables(d Dialect, tokens []string) bool {
-	verb, object := tokenAt(tokens, 0), tokenAt(tokens, 1)
+	verb := tokenAt(tokens, 0)
+	object := tokenAt(tokens, 1)
 	switch verb {
 	case "":
 		return false

@@ -44,7 +44,8 @@ func (w *classifier) word(b []byte, before kind) {
 
 	w.n++
 	if w.n == 1 || w.inner() || w.wrapped(s) {
-		w.n, w.first = 1, s
+		w.n = 1
+		w.first = s
 	}
 
 	selectsRole := s == "role" && (w.first == "set" || w.first == "reset") &&
@@ -68,11 +69,13 @@ func classifyText(d Dialect, text []byte) (w classifier, gaveUp bool) {
 	var l lexer
 	l.begin(d, text)
 	w = l.runClassifier()
-	blind, gaveUp := l.blind, l.gaveUp
+	blind := l.blind
+	gaveUp = l.gaveUp
 	if !l.ambiguous && !l.doubt {
 		w.blind = blind
 		return w, gaveUp
 	}
+
 	if l.ambiguous {
 		if r, _, ok := chooseReading(d, text); ok {
 			l.assume(d, r)
@@ -80,6 +83,7 @@ func classifyText(d Dialect, text []byte) (w classifier, gaveUp bool) {
 			gaveUp = l.gaveUp
 		}
 	}
+
 	for _, r := range readings(d, text, false) {
 		l.assume(d, r)
 		other := l.runClassifier()
@@ -87,9 +91,11 @@ func classifyText(d Dialect, text []byte) (w classifier, gaveUp bool) {
 		if !l.malformed {
 			w.does |= other.does
 			w.drops = w.drops || other.drops
-			w.found, w.privileges = w.found || other.found, w.privileges || other.privileges
+			w.found = w.found || other.found
+			w.privileges = w.privileges || other.privileges
 		}
 	}
+
 	w.blind = blind
 	return w, gaveUp
 }
@@ -97,7 +103,9 @@ func classifyText(d Dialect, text []byte) (w classifier, gaveUp bool) {
 // runClassifier lexes the text and returns its classification.
 func (l *lexer) runClassifier() classifier {
 	w := classifier{pg: l.pg}
-	l.slow, l.special, l.classifier = true, true, &w
+	l.slow = true
+	l.special = true
+	l.classifier = &w
 	l.run()
 	return w
 }

@@ -60,6 +60,7 @@ func Steps(d Dialect, text []byte) []Step {
 	if isSingle(text) && !mentionsSessionFunction(text) && newScanner(d, text).accept("select", "insert", "update", "delete") {
 		return nil
 	}
+
 	parts, certain := split(d, text)
 	var steps []Step
 	for i, part := range parts {
@@ -74,6 +75,7 @@ func Steps(d Dialect, text []byte) []Step {
 			}
 		}
 	}
+
 	for i, step := range steps {
 		// The reply shows how the last statement has ended a transaction.
 		if step.Action <= Execute || step.Function || step.Action != Run && i < len(steps)-1 {
@@ -85,7 +87,10 @@ func Steps(d Dialect, text []byte) []Step {
 
 // mentionsSessionFunction reports whether a text can call set_config or a function for backups, without lexing it.
 func mentionsSessionFunction(text []byte) bool {
-	const config, backup = "config", "backup" // they have the same length
+	const (
+		config = "config"
+		backup = "backup"
+	) // they have the same length
 	for part := range bytes.SplitSeq(text, []byte{'_'}) {
 		start := part[:min(len(part), len(config))]
 		if bytes.EqualFold(start, []byte(config)) || bytes.EqualFold(start, []byte(backup)) {
@@ -173,6 +178,7 @@ func (s *scanner) prepare() Step {
 	} else if t := rest.next(); t.kind == lit && rest.accept("") {
 		step.Text = t.value
 	}
+
 	if rest.uncertain {
 		step.Text = nil
 	}
@@ -192,6 +198,7 @@ func (s *scanner) postgresSet(reset bool) []Step {
 	if !ok || s.accept(".") {
 		return nil
 	}
+
 	s.accept("to", "=")
 	step := Step{Action: action, Local: local, Default: reset || s.accept("default")}
 	if !step.Default {
@@ -203,6 +210,7 @@ func (s *scanner) postgresSet(reset bool) []Step {
 	if !s.accept("password") { // openGauss requires the role's password
 		step = s.last(step)
 	}
+
 	if action == SetAuthorization {
 		return []Step{step, {Action: SetRole, Local: local}}
 	}
@@ -218,11 +226,13 @@ func (s *scanner) postgresCalls() []Step {
 		if !t.is("set_config") || !s.accept("(") {
 			continue
 		}
+
 		steps[0].Function = true
 		setting := s.next()
 		action, ok := postgresSettings[strings.ToLower(string(setting.value))]
 		if setting.kind != lit {
-			action, ok = SetRole, true
+			action = SetRole
+			ok = true
 		}
 		if ok {
 			steps = append(steps, Step{Action: action, Unknown: true, Function: true})
@@ -235,6 +245,7 @@ func (s *scanner) mysqlSet() (steps []Step) {
 	if s.accept("role") {
 		return []Step{s.last(s.mysqlRoles())}
 	}
+
 	for before, t := (scanned{}), s.next(); t.kind != none; before, t = t, s.next() {
 		starts := before.is("", ",")
 		switch {

@@ -20,7 +20,8 @@ func (l *lexer) setting(i int) int {
 		}
 	}
 
-	expected, hash := l.expect, l.h
+	expected := l.expect
+	hash := l.h
 	afterVariable := l.prev == lit
 	e := l.token(i)
 	class := classes[l.text[i]]

@@ -14,11 +14,13 @@ func AppendShortened(dst []byte, d Dialect, text []byte, limit int) []byte {
 	if e := d.Engine(); e != MySQL && e != PostgreSQL || !bytes.HasSuffix(cut[len(dst):], []byte(mark)) {
 		return cut
 	}
+
 	full := AppendNormalized(nil, d, text, math.MaxInt)
 	clauses := clausesOf(full)
 	if len(full) <= limit || len(clauses) == 1 || limit < len(clauses)*minClause {
 		return cut
 	}
+
 	allot(clauses, limit)
 	out := cut[:len(dst)]
 	for _, c := range clauses {
@@ -81,6 +83,7 @@ func share(clauses []clause, vital bool, room int) int {
 			group = append(group, &clauses[i])
 		}
 	}
+
 	slices.SortStableFunc(group, func(a, b *clause) int { return len(a.text) - a.budget - (len(b.text) - b.budget) })
 	for i, c := range group {
 		more := min(len(c.text)-c.budget, room/(len(group)-i))
@@ -118,17 +121,21 @@ type query struct {
 // clausesOf splits a normalized text at the clauses of its outermost query. ORMs count and paginate by wrapping a
 // query in another, so a FROM clause that begins with a subquery is split as well.
 func clausesOf(text []byte) []clause {
-	clauses, start := []clause{{}}, 0
+	clauses := []clause{{}}
+	start := 0
 	split := func(at int, vital bool) {
 		clauses[len(clauses)-1].text = text[start:at]
-		clauses, start = append(clauses, clause{vital: vital}), at
+		clauses = append(clauses, clause{vital: vital})
+		start = at
 	}
 	queries := []query{{depth: len(text) - len(bytes.TrimLeft(text, "("))}}
-	depth, derived := 0, 0
+	depth := 0
+	derived := 0
 	var last []byte
 	for i, e := 0, 0; i < len(text); i = e {
 		e = tokenEnd(text, i)
-		token, q := text[i:e], &queries[len(queries)-1]
+		token := text[i:e]
+		q := &queries[len(queries)-1]
 		switch next := stages[string(token)]; {
 		case text[i] == ' ':
 			continue
@@ -155,6 +162,7 @@ func clausesOf(text []byte) []clause {
 		}
 		last = token
 	}
+
 	clauses[len(clauses)-1].text = text[start:]
 	return clauses
 }
@@ -167,6 +175,7 @@ func tokenEnd(text []byte, i int) int {
 	case c != '"' && c != '`':
 		return i + 1
 	}
+
 	for q := text[i]; i < len(text) && text[i] == q; {
 		k := bytes.IndexByte(text[i+1:], q)
 		if k < 0 {

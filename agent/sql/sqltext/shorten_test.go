@@ -18,7 +18,8 @@ func series(format, separator string, n int) string {
 }
 
 func TestAppendShortened(t *testing.T) {
-	columns, sets := series("c%d", ", ", 200), series("c%d = 1", ", ", 200)
+	columns := series("c%d", ", ", 200)
+	sets := series("c%d = 1", ", ", 200)
 	for _, c := range []struct{ in, want string }{
 		{"SELECT a FROM t WHERE b = 'x'", "select a from t where b = ?"},
 		{"SELECT " + columns + " FROM t JOIN u USING (id) WHERE a = 5 ORDER BY b",

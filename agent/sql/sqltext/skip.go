@@ -3,8 +3,10 @@ package sqltext
 // skipRow skips the row that starts at i, and the rows that directly follow it. It examines only
 // brackets, and the quotes and comments that can hide them.
 func (l *lexer) skipRow(i int) int {
-	l.prev, l.rowClosed = closing, true
-	text, depth := l.text, 0
+	l.prev = closing
+	l.rowClosed = true
+	text := l.text
+	depth := 0
 	for j := i; j < len(text); {
 		switch classes[text[j]] {
 		case cOpen:
@@ -81,6 +83,7 @@ func (l *lexer) skipOne(j int) int {
 			}
 			return j + 1
 		}
+
 		e := l.dollarEnd(j)
 		if e == 0 {
 			return j + 1

@@ -29,10 +29,12 @@ func split(d Dialect, text []byte) (parts [][]byte, certain bool) {
 	if bytes.IndexByte(text, ';') < 0 {
 		return [][]byte{text}, true
 	}
+
 	ends, certain := statementEnds(d, text)
 	if !certain {
 		return bytes.Split(text, []byte{';'}), false
 	}
+
 	start := 0
 	for _, end := range append(ends, len(text)) {
 		if part := text[start:end]; newScanner(d, part).next().kind != none {
@@ -53,6 +55,7 @@ func statementEnds(d Dialect, text []byte) (ends []int, certain bool) {
 	if _, _, ok := chooseReading(d, text); !ok {
 		return nil, false
 	}
+
 	for _, r := range readings(d, text, false) {
 		l.assume(d, r)
 		switch w := l.runClassifier(); {
@@ -60,7 +63,8 @@ func statementEnds(d Dialect, text []byte) (ends []int, certain bool) {
 		case l.blind, l.gaveUp, certain && !slices.Equal(ends, w.ends):
 			return nil, false
 		default:
-			ends, certain = w.ends, true
+			ends = w.ends
+			certain = true
 		}
 	}
 	return ends, certain

@@ -70,12 +70,18 @@ func AppendNormalized(dst []byte, d Dialect, text []byte, limit int) []byte {
 
 // print appends the normalized text to dst and stores the result in l.dst.
 func (l *lexer) print(dst []byte, limit int) {
-	l.keep, l.slow, l.special = true, true, true
-	l.dst, l.base, l.border, l.limit = dst, len(dst), len(dst), limit
+	l.keep = true
+	l.slow = true
+	l.special = true
+	l.dst = dst
+	l.base = len(dst)
+	l.border = len(dst)
+	l.limit = limit
 	l.run()
 	if !l.ambiguous || l.trial {
 		return
 	}
+
 	if r, _, ok := chooseReading(l.d, l.text); ok {
 		everyRow := l.everyRow
 		l.assume(l.d, r)

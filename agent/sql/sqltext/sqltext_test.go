@@ -62,9 +62,18 @@ func TestNormalized(t *testing.T) {
 		{MySQL, "INSERT INTO t (a) VALUES (1, NOW(), NULL), (2, ')', DEFAULT) ON DUPLICATE KEY UPDATE a=VALUES(a), b=VALUES(b)",
 			"insert into t(a) values (?, now(), ?) on duplicate key update a = values (a), b = values (b)"},
 		{MySQL, "VALUES ROW(1,2), ROW(3,4)", "values row(?)"},
-		{PostgreSQL, "SELECT ARRAY[1,2,3], a[1:2] FROM (VALUES (1,'a'),(2,'b')) AS v(x, y)", "select array[?], a[?] from (values (?)) as v(x, y)"},
-		{PostgreSQL, "SELECT a::int, b->>'x' FROM t WHERE a = $1 AND b IS NOT NULL AND c = :name", "select a :: int, b ->> ? from t where a = ? and b is not null and c = ?"},
-		{MySQL, "SELECT a FROM t WHERE a <=> ? AND b IS NULL AND c = TRUE OR @x := 1", "select a from t where a <=> ? and b is null and c = ? or ? := ?"},
+		{
+			PostgreSQL, "SELECT ARRAY[1,2,3], a[1:2] FROM (VALUES (1,'a'),(2,'b')) AS v(x, y)",
+			"select array[?], a[?] from (values (?)) as v(x, y)",
+		},
+		{
+			PostgreSQL, "SELECT a::int, b->>'x' FROM t WHERE a = $1 AND b IS NOT NULL AND c = :name",
+			"select a :: int, b ->> ? from t where a = ? and b is not null and c = ?",
+		},
+		{
+			MySQL, "SELECT a FROM t WHERE a <=> ? AND b IS NULL AND c = TRUE OR @x := 1",
+			"select a from t where a <=> ? and b is null and c = ? or ? := ?",
+		},
 		{MySQL, "SELECT @@global.max_connections, 'u'@'h', u@host.name", "select @@global.max_connections, ?, u ?"},
 		{MySQL, "BEGIN; SELECT 1;;", "begin; select ?"},
 		{MySQL, "SELECT \\N, `weird\x01name` FROM `T`", "select ?, `weird name` from `T`"},
@@ -136,7 +145,12 @@ func TestFastPathMatchesTheLexer(t *testing.T) {
 }
 
 func TestKeyDoesNotAllocate(t *testing.T) {
-	for d, s := range map[Dialect]string{MySQL: inputs[3].text, PostgreSQL: inputs[2].text, Redis: resp("CONFIG", "SET", "a", "b"), MongoDB: doc(str("find", "o"), sub("filter", i32("a", 1)))} {
+	for d, s := range map[Dialect]string{
+		MySQL:      inputs[3].text,
+		PostgreSQL: inputs[2].text,
+		Redis:      resp("CONFIG", "SET", "a", "b"),
+		MongoDB:    doc(str("find", "o"), sub("filter", i32("a", 1))),
+	} {
 		text := []byte(s)
 		require.Zero(t, testing.AllocsPerRun(100, func() { Key(d, text) }), s)
 	}

@@ -42,7 +42,8 @@ func withPlainKeywords(tokens []string) []string {
 
 // isFalseKeyword reports whether a word neither starts nor ends a list of tables at this place.
 func isFalseKeyword(tokens []string, i int) bool {
-	before, after := tokenAt(tokens, i-1), tokenAt(tokens, i+1)
+	before := tokenAt(tokens, i-1)
+	after := tokenAt(tokens, i+1)
 	switch tokens[i] {
 	case "value":
 		return true

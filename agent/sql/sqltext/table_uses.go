@@ -48,7 +48,8 @@ func (u TableUse) IsOwnBeside(pattern string) bool {
 }
 
 func nameMatches(pattern, name string) bool {
-	pattern, name = strings.ToLower(pattern), strings.ToLower(name)
+	pattern = strings.ToLower(pattern)
+	name = strings.ToLower(name)
 	if parent, ok := strings.CutSuffix(pattern, AnyPartition); ok {
 		stem, _, _ := strings.Cut(parent, "*")
 		return strings.HasPrefix(name, stem) &&
@@ -57,6 +58,7 @@ func nameMatches(pattern, name string) bool {
 	if state.MatchWildcard(pattern, name) {
 		return true
 	}
+
 	if stem, open := strings.CutSuffix(pattern, "*"); open {
 		pattern = stem + "0" // it can stand for the rest of a number
 	}
@@ -67,7 +69,10 @@ func nameMatches(pattern, name string) bool {
 type TableUses string
 
 // The separators of TableUses. No server accepts them in a name without quotes.
-const afterUse, afterSchema = "\x00", "\x01"
+const (
+	afterUse    = "\x00"
+	afterSchema = "\x01"
+)
 
 // placeholder replaces a folded number, and a name that could be a literal.
 const placeholder = "?"
@@ -211,6 +216,7 @@ func nameTokens(normalized string) (names []string) {
 			names = append(names, token)
 		}
 	}
+
 	for i, name := range names {
 		if tokenAt(names, i-1) == "." && name != "…" && isWord(name[0]) {
 			names[i] = `"` + name + `"`
@@ -248,6 +254,7 @@ func queryStart(tokens []string) int {
 	case verb == "grant", verb == "revoke", verb == "load": // these have verbs as options
 		return len(tokens)
 	}
+
 	for i, token := range tokens {
 		if token == "select" || nestedVerbs[token] && (starts[verb] != Defines || beforeBody[tokenAt(tokens, i-1)]) {
 			return i
@@ -257,7 +264,8 @@ func queryStart(tokens []string) int {
 }
 
 func statementUses(d Dialect, tokens []string) (uses []TableUse) {
-	verb, query := tokenAt(tokens, 0), queryStart(tokens)
+	verb := tokenAt(tokens, 0)
+	query := queryStart(tokens)
 	uses = queryUses(d, tokens[query:])
 	head := tokens[:query]
 	for i, token := range tokens {
@@ -302,6 +310,7 @@ func queryUses(d Dialect, tokens []string) (uses []TableUse) {
 	if slices.Contains(tokens, "returning") {
 		written |= Reads
 	}
+
 	tables := tablesIn(withPlainKeywords(tokens))
 	verb := mainVerb(tokens)
 	joined := verb + joinedTargets(d, tokens[verb:])
@@ -315,10 +324,12 @@ func queryUses(d Dialect, tokens []string) (uses []TableUse) {
 		if !tables[i] || tokenAt(tokens, i-1) == "." && tables[i-2] {
 			continue
 		}
+
 		keyword := i - 1
 		for tableModifiers[tokenAt(tokens, keyword)] || tokenAt(tokens, keyword) == "." {
 			keyword--
 		}
+
 		does := Reads
 		switch before := tokenAt(tokens, keyword); {
 		case tokens[i] == placeholder && before == "into" && !insertsInto(tokens[:keyword]): // a variable
@@ -388,13 +399,15 @@ func subjects(tokens []string, does Deeds) (uses []TableUse) {
 		case token == placeholder && (before == "like" || before == "to"): // a pattern or an account
 			expected = false
 		case expected:
-			uses, expected = appendUse(uses, tokens, i, does), false
+			uses = appendUse(uses, tokens, i, does)
+			expected = false
 		case (verb == "grant" || verb == "revoke") && (token == "to" || token == "from"):
 			return uses
 		case isTableQuery(tokens, i), token == "table" && before == "returns":
 			return uses
 		case token == "on" && followsOn:
-			expected, followsOn = true, false
+			expected = true
+			followsOn = false
 		case token == "to":
 			expected = verb == "rename" || before == "rename" && tokenAt(tokens, 1) != "schema" || definesRule
 		case beforeRelative[before+" "+token]:

@@ -22,6 +22,7 @@ func describeUses(uses TableUses) string {
 		}
 		all = append(all, text)
 	}
+
 	slices.Sort(all)
 	return strings.Join(all, " ")
 }
@@ -89,12 +90,18 @@ func TestUsesOf(t *testing.T) {
 			assert.Equal(t, want, describeUses(UsesOf(d, string(normalized))), "%s", normalized)
 		}
 	}
+
 	assert.Equal(t, "cards:rw", describeUses(UsesOf(MongoDB, "findAndModify cards {query: {a: ?}}")))
 	assert.Equal(t, "a:r ledger_?:r", describeUses(UsesOf(MySQL, "select ? from ledger_? join a")))
 }
 
 func TestACutTextCanHaveFurtherTables(t *testing.T) {
-	for text, want := range map[string]bool{"select a, b …": true, "select ? from a …": true, "insert into a values (?) …": true, "table a": false} {
+	for text, want := range map[string]bool{
+		"select a, b …":              true,
+		"select ? from a …":          true,
+		"insert into a values (?) …": true,
+		"table a":                    false,
+	} {
 		uses := UsesOf(PostgreSQL, text)
 		assert.Equal(t, want, uses.Incomplete(), text)
 		assert.Contains(t, []string{"", "a:r", "a:w"}, describeUses(uses))

@@ -17,10 +17,12 @@ var (
 func FoldTables(normalized []byte) (string, bool) {
 	text := string(normalized)
 	tokens, starts := tokenize(normalized)
-	tables, names := tablesIn(tokens), map[string]bool{}
+	tables := tablesIn(tokens)
+	names := map[string]bool{}
 	for i := range tables {
 		names[tokens[i]] = true
 	}
+
 	var out strings.Builder
 	copied := 0
 	for i, token := range tokens {
@@ -32,6 +34,7 @@ func FoldTables(normalized []byte) (string, bool) {
 			copied = starts[i] + len(token)
 		}
 	}
+
 	out.WriteString(text[copied:])
 	return out.String(), out.String() != text
 }
@@ -42,7 +45,8 @@ func tokenize(normalized []byte) (tokens []string, starts []int) {
 	for i, e := 0, 0; i < len(text); i = e {
 		e = tokenEnd(normalized, i)
 		if text[i] != ' ' {
-			tokens, starts = append(tokens, text[i:e]), append(starts, i)
+			tokens = append(tokens, text[i:e])
+			starts = append(starts, i)
 		}
 	}
 	return tokens, starts
@@ -69,28 +73,37 @@ func tablesIn(tokens []string) map[int]bool {
 	var scopes []tableScope
 	var folds, expected bool
 	for i, token := range tokens {
-		before, after := tokenAt(tokens, i-1), tokenAt(tokens, i+1)
+		before := tokenAt(tokens, i-1)
+		after := tokenAt(tokens, i+1)
 		first := i == 0 || before == ";"
 		if first {
-			scopes, folds, expected = []tableScope{{}}, foldedVerbs[token], false
+			scopes = []tableScope{{}}
+			folds = foldedVerbs[token]
+			expected = false
 		}
+
 		switch s := &scopes[len(scopes)-1]; {
 		case !folds, token == ".", before == "." && !expected, expected && tableModifiers[token]:
 		case expected && (token == "{" || before == "{"): // ODBC's {oj ...}
 		case token == "(" || token == "[":
 			scopes = append(scopes, tableScope{list: expected})
 		case token == ")" || token == "]":
-			scopes, expected = scopes[:max(1, len(scopes)-1)], false
+			scopes = scopes[:max(1, len(scopes)-1)]
+			expected = false
 		case token == "select" || token == "delete" || token == "with" && after != "ordinality":
-			*s, expected = tableScope{query: true}, false
+			*s = tableScope{query: true}
+			expected = false
 		case token == "from" && s.query && before != "distinct", token == "using" && s.query && after != "(",
 			token == "update" && (first || before == "(" || before == ")"),
 			token == "join", token == "straight_join" && s.list:
-			*s, expected = tableScope{query: true, list: true}, true
+			*s = tableScope{query: true, list: true}
+			expected = true
 		case token == "into", first:
-			*s, expected = tableScope{query: true}, true
+			*s = tableScope{query: true}
+			expected = true
 		case afterTables[token] && !(expected && (token == "value" || token == "duplicate")): // these are not reserved
-			s.list, expected = false, false
+			s.list = false
+			expected = false
 		case token == ",":
 			expected = s.list
 		case expected:

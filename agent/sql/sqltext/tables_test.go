@@ -32,6 +32,7 @@ func TestFoldTables(t *testing.T) {
 			require.Equal(t, strings.Contains(text, "#"), changed, text)
 		}
 	}
+
 	got, _ := FoldTables([]byte(norm(MySQL, "SELECT 1 FROM `db_1`.`t_2`")))
 	require.Equal(t, "select ? from `db_?`.`t_?`", got)
 }

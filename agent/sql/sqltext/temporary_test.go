@@ -56,8 +56,9 @@ func TestScanTemporary(t *testing.T) {
 
 func TestScanTemporaryEndsAndAllocatesInProportion(t *testing.T) {
 	g := parsertest.Grammar{
-		Starts:       []string{"", "create", "drop table", "truncate"},
-		Tokens:       strings.Fields(`create temp table index on if not exists drop temporary truncate alter commit only pg_temp a " . , ; ? (`),
+		Starts: []string{"", "create", "drop table", "truncate"},
+		Tokens: strings.Fields(
+			`create temp table index on if not exists drop temporary truncate alter commit only pg_temp a " . , ; ? (`),
 		BytesPerByte: 400,
 	}
 	parsertest.Check(t, g, func(text string) { ScanTemporary(text).Apply(tablesOfSession{}) })

@@ -62,6 +62,7 @@ func SearchPattern(texts []string) string {
 				columns = append(columns, m[1])
 			}
 		}
+
 		if columns != nil {
 			pattern += `[^;]*` + longest(columns) // in MySQL, a dot does not match a newline
 		}

@@ -35,6 +35,7 @@ func TestEffectsOfTiDB(t *testing.T) {
 			assert.Equal(t, want, Does(MySQL, []byte(text)), text)
 		}
 	}
+
 	assert.Zero(t, Does(PostgreSQL, []byte("SET config.a = 1")))
 	assert.True(t, Privileges(MySQL, []byte("TRACE SET PASSWORD = 'a'")))
 	assert.True(t, Sensitive(MySQL, []byte("TRACE SET PASSWORD = 'a'")))

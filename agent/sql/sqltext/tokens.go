@@ -40,6 +40,7 @@ func Tokens(d Dialect, text []byte) (tokens []Token, ok bool) {
 	if d.Engine() == PostgreSQL {
 		escapes = NoBackslash
 	}
+
 	var l lexer
 	l.begin(d.Engine()|escapes|SafeCharset, text)
 	spaced := false
@@ -51,7 +52,8 @@ func Tokens(d Dialect, text []byte) (tokens []Token, ok bool) {
 		if kind != 0 {
 			tokens = append(tokens, Token{kind, spaced, string(text[i:end])})
 		}
-		i, spaced = end, kind == 0
+		i = end
+		spaced = kind == 0
 	}
 	return tokens, true
 }
@@ -59,18 +61,22 @@ func Tokens(d Dialect, text []byte) (tokens []Token, ok bool) {
 // verbatim returns the kind and the end of the token at i. The kind of whitespace and comments is 0.
 func (l *lexer) verbatim(i int) (TokenKind, int) {
 	text := l.text
-	c, next := text[i], byte(0)
+	c := text[i]
+	next := byte(0)
 	if i+1 < len(text) {
 		next = text[i+1]
 	}
 	if end := l.comment(i); end > i && l.hint {
 		// Servers differ in whether a comment can be nested, so they could disagree on where this one ends.
 		content, _, closed := bytes.Cut(text[end:], []byte("*/"))
-		l.hint, l.code, l.unclosed = false, false, !closed || bytes.Contains(content, []byte("/*"))
+		l.hint = false
+		l.code = false
+		l.unclosed = !closed || bytes.Contains(content, []byte("/*"))
 		return Hint, end + len(content) + len("*/")
 	} else if end > i {
 		return 0, end
 	}
+
 	switch class := classes[c]; {
 	case class == cSpace:
 		return 0, i + 1
@@ -98,6 +104,7 @@ func (l *lexer) verbatim(i int) (TokenKind, int) {
 	case c == ':' && next == ':':
 		return Symbol, i + 2
 	}
+
 	const comparing = "<>=!~"
 	end := i + 1
 	for strings.IndexByte(comparing, c) >= 0 && end < len(text) && strings.IndexByte(comparing, text[end]) >= 0 {

@@ -78,7 +78,8 @@ func commandOf(words []string) []byte {
 	}
 
 	for _, word := range words {
-		name, last := word[:len(word)-1], word[len(word)-1]
+		name := word[:len(word)-1]
+		last := word[len(word)-1]
 		switch {
 		case word == "}" && len(open) > 1:
 			closeValue()
@@ -100,7 +101,9 @@ func commandOf(words []string) []byte {
 
 func TestTheWorkOnMongoDBCommandsIsBounded(t *testing.T) {
 	parsertest.Check(t, parsertest.Grammar{
-		Starts: []string{"", "find filter{ ", "aggregate pipeline[ ", "update updates[ ", "explain{ ", "bulkWrite nsInfo[ ", "createUser roles[ "},
+		Starts: []string{
+			"", "find filter{ ", "aggregate pipeline[ ", "update updates[ ", "explain{ ", "bulkWrite nsInfo[ ", "createUser roles[ ",
+		},
 		Tokens: strings.Fields(`} } 0{ 0[ explain{ filter{ pipeline[ updates[ q{ u{ $match{ $lookup{ $merge{ $or[ into{ from coll ns
 			role find a a.b.c $set{ out a!`),
 		Repeats:      [][4]string{{"", "explain{ ", "find ", ""}, {"aggregate ", "pipeline[ 0{ $lookup{ ", "", ""}},
@@ -119,7 +122,10 @@ func TestTheWorkOnMongoDBCommandsIsBounded(t *testing.T) {
 
 func TestTheWorkOnRedisCommandsIsBounded(t *testing.T) {
 	parsertest.Check(t, parsertest.Grammar{
-		Tokens:       []string{"*2\r\n", "*0\r\n", "*-1\r\n", "$3\r\n", "$999999999\r\n", "GET\r\n", "config", "\r\n", "[[", "[=[", "]]", "--", "'", `"`, `\`, "1"},
+		Tokens: []string{
+			"*2\r\n", "*0\r\n", "*-1\r\n", "$3\r\n", "$999999999\r\n", "GET\r\n", "config", "\r\n", "[[", "[=[", "]]", "--", "'", `"`,
+			`\`, "1",
+		},
 		Repeats:      [][4]string{{"", "[[ 1 ", "", ""}, {"'", `\' 1 `, "", ""}},
 		BytesPerByte: 200,
 	}, func(input string) {

@@ -44,7 +44,8 @@ func (a *Access) Watch(rules map[string]AccessRule) {
 			c.networks = append(c.networks, network)
 		}
 		if old := a.instances[id]; old != nil {
-			c.events, c.totals = old.events, old.totals
+			c.events = old.events
+			c.totals = old.totals
 		}
 		next[id] = c
 	}
@@ -69,7 +70,9 @@ func (a *Access) Login(id string, s state.Session, at time.Time) {
 	if c == nil {
 		return
 	}
-	byUser, byNetwork := c.ExpectedUsers != "", len(c.networks) > 0 && s.Client != state.ClientLocal
+
+	byUser := c.ExpectedUsers != ""
+	byNetwork := len(c.networks) > 0 && s.Client != state.ClientLocal
 	client, _ := netip.ParseAddrPort(s.Client) // invalid if it is unknown
 	inside := func(n netip.Prefix) bool { return n.Contains(client.Addr().Unmap()) }
 	switch {
@@ -101,7 +104,9 @@ func (a *Access) Take(id string) (events []state.AccessEvent, totals map[string]
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if c := a.instances[id]; c != nil {
-		events, totals, c.events = c.events, maps.Clone(c.totals), nil
+		events = c.events
+		totals = maps.Clone(c.totals)
+		c.events = nil
 	}
 	return events, totals
 }

@@ -15,14 +15,17 @@ import (
 
 func idle(user string, seconds time.Duration, text string) Session {
 	s := Session{Session: state.Session{User: user, State: state.SessionIdleInTransaction, Text: text}}
-	s.Age, s.TransactionAge = seconds*time.Second, seconds*time.Second
+	s.Age = seconds * time.Second
+	s.TransactionAge = seconds * time.Second
 	s.Operation = strings.Replace(strings.Fields(text)[0], "alter", "ddl", 1)
 	return s
 }
 
 func asleep(user string, seconds time.Duration, text string) Session {
 	s := idle(user, seconds, text)
-	s.State, s.Class, s.TransactionAge = state.SessionRunning, state.WaitAsleep, 0
+	s.State = state.SessionRunning
+	s.Class = state.WaitAsleep
+	s.TransactionAge = 0
 	return s
 }
 
@@ -31,7 +34,10 @@ func sample(second int64, sessions ...Session) Sample {
 }
 
 func TestGuess(t *testing.T) {
-	const write, read = "update t set a = ?", "select * from t"
+	const (
+		write = "update t set a = ?"
+		read  = "select * from t"
+	)
 	for want, sessions := range map[string][]Session{
 		"c0d1e1": {idle("a", 9, "delete from u"), idle("b", 8, read), idle("c", 7, write), asleep("d", 6, write), asleep("e", 5, write)},
 		"a0b1c2": {idle("a", 9, read), asleep("b", 8, "alter table t add c int"), asleep("c", 7, read)},
@@ -131,7 +137,8 @@ func (s *server) Waits(_ string, wanted bool) (*locktree.Graph, string) {
 }
 
 func TestTheServerDecides(t *testing.T) {
-	holder, waiter := idle("a", 90, "delete from t"), asleep("b", 80, "delete from t")
+	holder := idle("a", 90, "delete from t")
+	waiter := asleep("b", 80, "delete from t")
 	holder.Client = "10.0.0.1:7"
 	var tr Tracker
 	s := &server{graph: locktree.NewGraph(time.Unix(1, 0))}
@@ -248,6 +255,7 @@ func TestLoadIsBoundedAndComplete(t *testing.T) {
 		s := state.Session{State: state.SessionRunning, User: fmt.Sprint("u", i), Client: fmt.Sprint("10.0.0.1:", i)}
 		sessions = append(sessions, Session{Session: s})
 	}
+
 	var tr Tracker
 	var out *state.Sessions
 	for second := range int64(101) {
@@ -255,6 +263,7 @@ func TestLoadIsBoundedAndComplete(t *testing.T) {
 		in.Policy.LoadMetrics = "user"
 		out = tr.Update(in, nil)
 	}
+
 	require.Equal(t, 101, out.Omitted)
 	require.Equal(t, []state.NamedLoad{
 		{Dimension: "user", Name: "other", Time: 250 * out.LoadPeriod},
@@ -279,9 +288,11 @@ func TestLogins(t *testing.T) {
 		events, _ := a.Take("a")
 		require.Equal(t, tt[2], append(events, state.AccessEvent{})[0].Kind, tt)
 	}
+
 	for i := range 1000 {
 		a.Login("a", state.Session{User: fmt.Sprint(i)}, time.Time{})
 	}
+
 	a.Watch(map[string]AccessRule{"a": {}})
 	events, totals := a.Take("a")
 	require.Equal(t, []state.AccessEvent{{Kind: "login", Count: 996}}, events[4:])
@@ -290,7 +301,8 @@ func TestLogins(t *testing.T) {
 
 func TestSilentSessionsNeedOneCompleteAnswer(t *testing.T) {
 	var tr Tracker
-	s, in := &server{graph: &locktree.Graph{Notes: []string{"timeout"}}}, sample(1)
+	s := &server{graph: &locktree.Graph{Notes: []string{"timeout"}}}
+	in := sample(1)
 	in.Silent = 1
 	for _, wanted := range []bool{true, true, false} {
 		tr.Update(in, s)

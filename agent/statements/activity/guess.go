@@ -90,11 +90,13 @@ func suspects(sessions []Session) (all []*suspect) {
 		if s.State == state.SessionUnknown {
 			continue
 		}
+
 		k := kind{s.Text, s.Operation, s.Database, s.State, s.Wait, s.Class, s.TransactionAge > 0}
 		x := byKind[k]
 		if x == nil {
 			x = new(suspectOf(*s))
-			byKind[k], all = x, append(all, x)
+			byKind[k] = x
+			all = append(all, x)
 		}
 		x.members = append(x.members, i)
 	}
@@ -126,11 +128,13 @@ func candidates(engine state.Engine, all []*suspect, waiter *suspect) (found []c
 // guess gives each sleeping statement its most likely blocker. Of equally likely sessions, it takes the first. The
 // sessions must be ordered by age, oldest first.
 func guess(now time.Time, engine state.Engine, sessions []Session) *locktree.Graph {
-	all, waiters := suspects(sessions), map[int][]int{}
+	all := suspects(sessions)
+	waiters := map[int][]int{}
 	for _, x := range all {
 		if !x.isWaiting() {
 			continue
 		}
+
 		possible := candidates(engine, all, x)
 		for _, i := range x.members {
 			first := slices.IndexFunc(possible, func(c candidate) bool {
@@ -163,7 +167,10 @@ func graphOf(now time.Time, sessions []Session, waiters map[int][]int) *locktree
 				unlisted++
 				continue
 			}
-			node(i, func(n *locktree.Node) { n.Blocked, n.BlockedBy = true, []string{strconv.Itoa(blocker)} })
+			node(i, func(n *locktree.Node) {
+				n.Blocked = true
+				n.BlockedBy = []string{strconv.Itoa(blocker)}
+			})
 		}
 		node(blocker, func(n *locktree.Node) { n.Unlisted = unlisted })
 	}
@@ -177,6 +184,7 @@ func blocks(engine state.Engine, holder, waiter *suspect) likelihood {
 	if apart {
 		return unrelated
 	}
+
 	shared := slices.ContainsFunc(waiter.tables, func(t string) bool { return slices.Contains(holder.tables, t) })
 	switch {
 	case waiter.flushes && holder.State == state.SessionRunning && len(holder.tables) > 0,

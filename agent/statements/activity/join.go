@@ -17,22 +17,27 @@ const commandLifetime = 5 * time.Second
 // join completes the sessions with the server's answer, and returns a copy of the answer that they complete in turn.
 func join(answer *locktree.Graph, s Sample, sessions []Session) *locktree.Graph {
 	// The index has only the keys of the answer, because there can be far more sessions.
-	index, matches := map[joinKey]*Session{}, map[joinKey]int{}
+	index := map[joinKey]*Session{}
+	matches := map[joinKey]int{}
 	for _, n := range answer.Nodes {
 		for _, key := range joinKeys(nil, &n.Session, false) {
 			matches[key] = 0
 		}
 	}
+
 	var keys []joinKey
 	for i := range sessions {
 		keys = joinKeys(keys[:0], &sessions[i].Session, true)
 		for _, key := range keys {
 			if n, wanted := matches[key]; wanted {
-				index[key], matches[key] = &sessions[i], n+1
+				index[key] = &sessions[i]
+				matches[key] = n + 1
 			}
 		}
 	}
-	g, elapsed := *answer, max(0, s.Time.Sub(answer.Time))
+
+	g := *answer
+	elapsed := max(0, s.Time.Sub(answer.Time))
 	g.Nodes = maps.Clone(g.Nodes)
 	for name, n := range g.Nodes {
 		if elapsed > commandLifetime || locktree.Caution(n.Session) != "" { // before the text is removed
@@ -41,6 +46,7 @@ func join(answer *locktree.Graph, s Sample, sessions []Session) *locktree.Graph 
 		if s.NoText {
 			n.Text = ""
 		}
+
 		// A MongoDB transaction is not bound to the connection that last used it.
 		detached := s.Instance.Engine.Wire() == state.WireMongoDB && n.State != state.SessionRunning
 		for _, key := range joinKeys(nil, &n.Session, false) {
@@ -79,6 +85,7 @@ func joinKeys(keys []joinKey, s *state.Session, own bool) []joinKey {
 	if s.ID != 0 {
 		keys = append(keys, joinKey{id: s.ID})
 	}
+
 	address, err := netip.ParseAddrPort(s.Client)
 	if err == nil {
 		keys = append(keys, joinKey{address: address})
@@ -93,19 +100,28 @@ func joinKeys(keys []joinKey, s *state.Session, own bool) []joinKey {
 
 // merge fills the gaps in two views of one session. The server's view is older by elapsed.
 func merge(own, server *state.Session, elapsed time.Duration) {
-	own.ID, own.Client = server.ID, cmp.Or(own.Client, server.Client)
-	own.User, own.Database = cmp.Or(own.User, server.User), cmp.Or(own.Database, server.Database)
+	own.ID = server.ID
+	own.Client = cmp.Or(own.Client, server.Client)
+	own.User = cmp.Or(own.User, server.User)
+	own.Database = cmp.Or(own.Database, server.Database)
 	own.Application = cmp.Or(own.Application, server.Application)
-	server.User, server.Database, server.Application, server.Client = own.User, own.Database, own.Application, own.Client
+	server.User = own.User
+	server.Database = own.Database
+	server.Application = own.Application
+	server.Client = own.Client
 	if own.Age > 0 && own.Age < elapsed {
 		return // it has moved on to another statement
 	}
+
 	if own.State == state.SessionUnknown && server.State != "" {
-		own.State, own.Age = server.State, server.Age+elapsed
+		own.State = server.State
+		own.Age = server.Age + elapsed
 	}
 	if server.TransactionAge > 0 && (own.TransactionAge == 0 || own.TransactionAge < server.TransactionAge-time.Second) {
 		own.TransactionAge = server.TransactionAge + elapsed // the probe has missed its start
 	}
-	own.Text, own.Wait = cmp.Or(own.Text, server.Text), cmp.Or(server.Wait, own.Wait)
+
+	own.Text = cmp.Or(own.Text, server.Text)
+	own.Wait = cmp.Or(server.Wait, own.Wait)
 	*server = *own
 }

@@ -21,15 +21,18 @@ func (t *Tracker) UpdateFromServer(s Sample, server Server) *state.Sessions {
 	if !hasLocks(s.Instance.Engine) {
 		return nil
 	}
+
 	answer, _ := server.Waits(s.Instance.ID, true)
 	if answer == nil {
 		return nil
 	}
+
 	s.Sessions = sessionsOf(answer, &s)
 	out := t.Update(s, answered{answer})
 	out.Notes = append(out.Notes, noteListed)
 	// The server omits short statements, which are most of the load.
-	out.Load, out.Totals = nil, nil
+	out.Load = nil
+	out.Totals = nil
 	out.Sampled = slices.DeleteFunc(out.Sampled, func(l state.NamedLoad) bool { return l.Dimension != state.LoadByWait })
 	return out
 }

@@ -30,6 +30,7 @@ func TestALoginIsEnoughForSessionsAndBlockers(t *testing.T) {
 		s.NoText = true
 		out = tracker.UpdateFromServer(s, listing(s.Time, time.Duration(second+1)*time.Second))
 	}
+
 	require.Len(t, out.List, 2)
 	require.Zero(t, out.Omitted)
 	require.Equal(t, "settlement", out.List[0].Application)

@@ -45,6 +45,7 @@ func (l loadByName) top(dimension string, limit int) (out []state.NamedLoad) {
 	if len(l) == 0 {
 		return nil
 	}
+
 	other := state.NamedLoad{Dimension: dimension, Name: state.LoadOther}
 	heavier := func(a, b string) int { return cmp.Or(cmp.Compare(l[b], l[a]), cmp.Compare(a, b)) }
 	for _, name := range slices.SortedFunc(maps.Keys(l), heavier) {
@@ -54,6 +55,7 @@ func (l loadByName) top(dimension string, limit int) (out []state.NamedLoad) {
 			out = append(out, state.NamedLoad{Dimension: dimension, Name: name, Time: l[name]})
 		}
 	}
+
 	if other.Time > 0 {
 		out = append(out, other)
 	}
@@ -126,10 +128,14 @@ type loadSampler struct {
 
 func (l *loadSampler) add(now time.Time, sessions []Session, metrics string) {
 	passed := min(now.Sub(cmp.Or(l.last, now)), loadStep*loadSteps)
-	l.last, l.tick, l.waits, l.tags = now, [4]loadByName{}, nil, nil
+	l.last = now
+	l.tick = [4]loadByName{}
+	l.waits = nil
+	l.tags = nil
 	if n := len(l.steps); n == 0 || l.steps[n-1].length >= loadStep {
 		l.steps = append(l.steps[max(0, n+1-loadSteps):], step{})
 	}
+
 	current := &l.steps[len(l.steps)-1]
 	current.length += passed
 	for i, dimension := range state.LoadDimensions() {
@@ -142,17 +148,20 @@ func (l *loadSampler) add(now time.Time, sessions []Session, metrics string) {
 			}
 		}
 	}
+
 	var byWait loadByName
 	for i := range sessions {
 		s := &sessions[i]
 		if passed <= 0 || s.State != state.SessionRunning && (!s.InFlight || s.Age >= WaitingAfter) {
 			continue
 		}
+
 		byWait.add(s.Wait, passed, math.MaxInt)
 		for name, value := range s.Tags.All() {
 			current.tags.add(state.TagDimension+name, value, passed, maxSampled)
 			l.tags.add(state.TagDimension+name, value, passed, maxSampled)
 		}
+
 		for i, name := range [...]string{s.User, s.Database, s.Application, HostOf(s.Client)} {
 			name = cmp.Or(name, state.LoadUnknown)
 			current.load[i].add(name, passed, maxSampled)
@@ -162,6 +171,7 @@ func (l *loadSampler) add(now time.Time, sessions []Session, metrics string) {
 			}
 		}
 	}
+
 	for wait, d := range byWait {
 		if wait != "" && locktree.FamilyOf(wait) == locktree.NoFamily {
 			l.waits.add(wait, d, maxSampled)
@@ -174,6 +184,7 @@ func (l *loadSampler) report(out *state.Sessions) {
 	for _, s := range l.steps {
 		out.LoadPeriod += s.length
 	}
+
 	for i, dimension := range state.LoadDimensions() {
 		var sum loadByName
 		for _, s := range l.steps {
@@ -185,6 +196,7 @@ func (l *loadSampler) report(out *state.Sessions) {
 		out.Sampled = append(out.Sampled, l.tick[i].top(dimension, maxExported)...)
 		out.Totals = append(out.Totals, l.totals[i].load.top(dimension, maxExported)...)
 	}
+
 	var tags loadByTag
 	for _, s := range l.steps {
 		for dimension, load := range s.tags {
@@ -193,7 +205,9 @@ func (l *loadSampler) report(out *state.Sessions) {
 			}
 		}
 	}
-	out.Load, out.Sampled = append(out.Load, tags.top(maxReported)...), append(out.Sampled, l.tags.top(maxExported)...)
+
+	out.Load = append(out.Load, tags.top(maxReported)...)
+	out.Sampled = append(out.Sampled, l.tags.top(maxExported)...)
 }
 
 // HostOf returns a client without its port.

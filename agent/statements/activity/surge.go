@@ -4,7 +4,8 @@ import "time"
 
 const (
 	// The recent and the usual load are moving averages over these periods.
-	recentLoad, usualLoad = 5 * time.Second, 30 * time.Minute
+	recentLoad = 5 * time.Second
+	usualLoad  = 30 * time.Minute
 	// minSurge is the average number of statements that is worth a query.
 	minSurge = 0.1
 )
@@ -23,6 +24,7 @@ func (w *surgeWatch) unusual(now time.Time, total time.Duration) bool {
 		w.recent += (load - w.recent) * min(1, passed/recentLoad.Seconds())
 		w.usual += (load - w.usual) * min(1, passed/usualLoad.Seconds())
 	}
-	w.last, w.total = now, total
+	w.last = now
+	w.total = total
 	return w.recent >= max(minSurge, 2*w.usual)
 }

@@ -94,10 +94,12 @@ func (t *Tracker) Update(s Sample, server Server) *state.Sessions {
 		t.limitWait(s.Time, out.Blocking)
 		t.applications.complete(s.Time, s.Sessions)
 	}
+
 	out.Omitted = total - len(s.listed())
 	for _, x := range s.listed() {
 		out.List = append(out.List, x.Session)
 	}
+
 	t.load.add(s.Time, s.Sessions, s.Policy.LoadMetrics)
 	t.load.report(out)
 	out.NoText = s.NoText
@@ -127,7 +129,8 @@ func (t *Tracker) blockers(s *Sample, server Server) (b *state.Blocking, notes [
 		if room := MaxListed - len(s.Sessions); room > 0 && s.ListSilent != nil {
 			s.Sessions = append(s.Sessions, s.ListSilent(room)...)
 		}
-		b, notes = join(answer, *s, s.Sessions).Blocking(), slices.Clone(answer.Notes)
+		b = join(answer, *s, s.Sessions).Blocking()
+		notes = slices.Clone(answer.Notes)
 		// Short waits have a different blocker every time. An age of 0 is either unknown or rounded down.
 		if b != nil && b.Longest < WaitingAfter && (b.Longest > 0 || !suspected) {
 			b = nil

@@ -73,6 +73,7 @@ func batchText(texts []string, incomplete bool) string {
 	for i := range texts {
 		byLength[i] = &texts[i]
 	}
+
 	slices.SortStableFunc(byLength, func(a, b *string) int { return cmp.Compare(len(*a), len(*b)) })
 	room := maxText - len(batchPrefix) - len(texts)*len(separator) - len(omitted)
 	for i, text := range byLength {

@@ -103,7 +103,9 @@ func TestTheSplitAndAbandonedCallsAddUpAndOutlastTheList(t *testing.T) {
 	for _, number := range []uint32{FirstNumber, NumberTLS} {
 		b.kernel.add("a", number, split.Total(), false, 0)
 		c := b.kernel.counter("a", number)
-		c.Abandoned, c.Batched, c.Time = 1, 5, split
+		c.Abandoned = 1
+		c.Batched = 5
+		c.Time = split
 	}
 	b.tick()
 	got := of(b.tick()["a"])

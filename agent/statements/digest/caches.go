@@ -41,7 +41,8 @@ type generations[V any] struct{ young, old map[recentKey]V }
 // put stores a value. If full is true, it starts a new generation first.
 func (g *generations[V]) put(serial uint32, hash uint64, v V, full bool) {
 	if g.young == nil || full {
-		g.old, g.young = g.young, make(map[recentKey]V)
+		g.old = g.young
+		g.young = make(map[recentKey]V)
 	}
 	g.young[recentKey{serial, hash}] = v
 }

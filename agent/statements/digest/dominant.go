@@ -59,6 +59,7 @@ func (c *candidateSet) enter(k Kept, hash uint64, one *counts) bool {
 		found = &candidate{Kept: k, hash: hash}
 		c.candidates[k.Key] = found
 	}
+
 	found.cover = found.cover.with(k.cover.evidence)
 	found.counts.add(one)
 	return true
@@ -86,6 +87,7 @@ func (t *Table) promote(in *instance, now time.Time) (err error) {
 	for _, k := range candidates {
 		entered += k.counts.sum
 	}
+
 	crowded := !in.Off && in.Top > 0 && dominates(in.other.sum-c.otherTime+entered, in.tickTime()+entered)
 	for _, k := range candidates {
 		e := in.byKey[k.Key]
@@ -98,10 +100,13 @@ func (t *Table) promote(in *instance, now time.Time) (err error) {
 			in.other.add(&k.counts)
 		}
 	}
+
 	if err != nil || !crowded || in.seen[NumberOther] == nil || now.Sub(c.sampled) < sampleEvery {
 		return err
 	}
-	c.sampled, c.remaining = now, sampleSize
+
+	c.sampled = now
+	c.remaining = sampleSize
 	return t.dropStray(in, NumberOther)
 }
 
@@ -112,10 +117,12 @@ func (t *Table) displace(in *instance, k *candidate) (*entry, error) {
 			return nil, err
 		}
 	}
+
 	e, ok := t.revive(in, k.Kept)
 	if !ok {
 		return nil, nil
 	}
+
 	e.hash = k.hash
 	t.mapText(in, k.hash, e, k.textInfo())
 	return e, nil

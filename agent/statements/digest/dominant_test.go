@@ -28,6 +28,7 @@ func TestADominantDigestDisplacesAStickyOne(t *testing.T) {
 	for i := range 2 * DefaultTop {
 		b.run("a", "x"+itoa(i)+" 1", time.Hour, false)
 	}
+
 	listed := named(b.tick()["a"])
 	b.run("a", "light 1", time.Millisecond, false)
 	require.NotContains(t, of(b.tick()["a"]), key("light"), "it is all that an idle instance does")
@@ -62,6 +63,7 @@ func TestAStatementThatTheKernelCountsAsOtherIsListedOnceItDominates(t *testing.
 		others()
 		b.run("a", "busy 1", time.Microsecond, false)
 	}
+
 	require.NotContains(t, of(b.tick()["a"]), key("busy"))
 	require.Equal(t, NumberOther, b.kernel.texts[mapping{"a", hashOf("busy 1")}])
 	for range 3 {
@@ -72,6 +74,7 @@ func TestAStatementThatTheKernelCountsAsOtherIsListedOnceItDominates(t *testing.
 		}
 		b.tick()
 	}
+
 	require.Equal(t, "busy ?", of(b.last["a"])[key("busy")].Text)
 	require.True(t, b.kernel.has("a", NumberOther), "the kernel counts the rest again")
 	b.requireSum(t, "a")

@@ -74,6 +74,7 @@ func (s *Statement) counts() counts {
 	if s.Batched {
 		return counts{batched: calls}
 	}
+
 	c := counts{rows: s.Rows, sum: max(0, s.Duration), split: s.Time}
 	if s.Failed {
 		c.errors = 1
@@ -84,6 +85,7 @@ func (s *Statement) counts() counts {
 	if s.Abandoned {
 		c.abandoned = calls
 	}
+
 	c.buckets.add(bucketOf(s.Duration/time.Duration(calls)), calls)
 	return c
 }
@@ -181,7 +183,8 @@ func (t *Table) add(x *Text, s textInfo, k *Kept) bool {
 		}
 	}
 
-	e.active, e.hash = t.now(), x.Hash
+	e.active = t.now()
+	e.hash = x.Hash
 	if undescribed {
 		in.describe(e, k, x.Truncated)
 	}
@@ -246,6 +249,7 @@ func (t *Table) overflow(in *instance, x *Text, s textInfo, k Kept, again bool) 
 	if earlier, ok := t.overflowed.find(in.serial, s.key); ok {
 		k.cover = k.cover.with(earlier.cover.evidence)
 	}
+
 	s.privileges = k.Privileges
 	s.change = k.isChange()
 	change := s.holds&state.AuditDDL != 0 && in.audits(s.holds) || in.Changes && s.change ||
@@ -256,12 +260,15 @@ func (t *Table) overflow(in *instance, x *Text, s textInfo, k Kept, again bool) 
 	if x.Prepared {
 		in.prepare(x.Hash, s)
 	}
+
 	if change {
-		s.text, s.cover = k.Text, k.cover
+		s.text = k.Text
+		s.cover = k.cover
 	}
 	if in.NoText {
 		k.Text = ""
 	}
+
 	t.overflowed.put(in.serial, s.key, k, len(t.overflowed.young) >= maxOverflowed)
 	_, same := t.recent.find(in.serial, x.Hash) // the same text, not only the same digest
 	t.recent.remember(in.serial, x.Hash, s)
@@ -271,6 +278,7 @@ func (t *Table) overflow(in *instance, x *Text, s textInfo, k Kept, again bool) 
 	if same || x.Prepared {
 		t.waiting.put(in.serial, x.Hash, k, len(t.waiting.young) >= maxWaiting)
 	}
+
 	if again {
 		t.countAsOther(in, x.Hash, s)
 	}
@@ -296,7 +304,8 @@ func (t *Table) lookUp(in *instance, number uint32, hash uint64) (Kept, bool) {
 		if s, ok := t.cachedText(in, hash); ok && !found {
 			k, found = t.overflowed.find(in.serial, s.key)
 			if !found {
-				k, found = Kept{Key: s.key, Text: s.text, cover: s.cover, Privileges: s.privileges, Holds: s.holds}, true
+				k = Kept{Key: s.key, Text: s.text, cover: s.cover, Privileges: s.privileges, Holds: s.holds}
+				found = true
 			}
 		}
 
@@ -325,14 +334,19 @@ func (t *Table) Running(id string, number uint32, hash uint64, age time.Duration
 				in.learnKeys(Undisputed, k.Key)
 			}
 			if e := in.byKey[k.Key]; e != nil && e.repeats() {
-				k.Key, k.Text, k.cover = e.parts[0].Key, e.parts[0].Text, e.parts[0].cover
+				k.Key = e.parts[0].Key
+				k.Text = e.parts[0].Text
+				k.cover = e.parts[0].cover
 			}
+
 			if e := in.byKey[k.Key]; e != nil && age > 0 {
-				e.running, e.active = e.running+age, t.now()
+				e.running = e.running + age
+				e.active = t.now()
 			}
 			return in.knownFromCache(k.textInfo())
 		}
 	}
+
 	if number == 0 {
 		number = NumberUnsampled
 	}
@@ -414,13 +428,16 @@ func (t *Table) count(in *instance, s Statement, evidence Evidence) (k Kept, fix
 		kept = in.refold(kept)
 		kept.cover = kept.cover.with(evidence)
 		detail := sighted.detail
-		sighted, known = kept.textInfo(), true
+		sighted = kept.textInfo()
+		known = true
 		sighted.detail = detail
 	}
+
 	if !known || in.Off {
 		in.unsampled.add(&one)
 		return Kept{}, state.DigestUnsampled
 	}
+
 	e, ok := in.byKey[sighted.key]
 	if !ok && given {
 		e, ok = t.revive(in, kept)
@@ -438,13 +455,16 @@ func (t *Table) count(in *instance, s Statement, evidence Evidence) (k Kept, fix
 		}
 		return sighted.kept(kept.relations), ""
 	}
+
 	e.pending.add(&one)
-	e.active, e.hash = now, s.Hash
+	e.active = now
+	e.hash = s.Hash
 	e.setOperation(s.Operation)
 	_, prepared := in.prepared.find(in.serial, s.Hash)
 	if prepared || given {
 		e.resend.notePrepared(s.Hash)
 	}
+
 	// Map the hash now, because a client sends the text of a prepared statement only once.
 	t.mapText(in, s.Hash, e, sighted)
 	return e.kept(), ""
@@ -472,10 +492,13 @@ func (t *Table) Audited(id string, hash uint64) (audited, found bool) {
 	if !ok {
 		return false, false
 	}
+
 	s, found := t.cachedText(in, hash)
 	if kept, _, given := t.findDisplaced(in.serial, hash); given && !found {
-		s, found = kept.textInfo(), true
+		s = kept.textInfo()
+		found = true
 	}
+
 	found = found && !s.batch
 	return found && in.audits(s.holds), found
 }

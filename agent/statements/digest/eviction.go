@@ -42,7 +42,8 @@ func (t *Table) admit(in *instance, key uint64, again bool) (*entry, bool) {
 	t.next++
 	t.numbers++
 	in.grown = true
-	in.byKey[key], in.byNumber[e.number] = e, e
+	in.byKey[key] = e
+	in.byNumber[e.number] = e
 	return e, true
 }
 
@@ -77,9 +78,11 @@ func (t *Table) freeCapacity(in *instance, again bool) bool {
 			return true
 		}
 	}
+
 	if !again || from.noStale {
 		return false
 	}
+
 	from.noStale = t.evictIdle(from, true, maxReplaced) == 0
 	return !from.noStale
 }
@@ -143,6 +146,7 @@ func (t *Table) evict(in *instance, n int) error {
 	for _, e := range in.byKey {
 		all = append(all, e)
 	}
+
 	slices.SortFunc(all, func(a, b *entry) int {
 		return cmp.Or(ordering.TrueFirst(!a.shown, !b.shown), a.active.Compare(b.active), cmp.Compare(a.number, b.number))
 	})
@@ -163,6 +167,7 @@ func (t *Table) drop(in *instance, e *entry) error {
 		t.countKernelError(err)
 		return fmt.Errorf("drop digest %d of %q: %w", e.number, in.ID, err)
 	}
+
 	in.other.add(last.counts().since(&e.kernel))
 	in.other.add(&e.pending)
 	if e.shown {
@@ -171,8 +176,10 @@ func (t *Table) drop(in *instance, e *entry) error {
 	if e.hash != 0 { // a statement that occurs only in scripts has no hash
 		t.evicted.put(in.serial, e.hash, e.kept(), len(t.evicted.young) >= maxEvicted)
 	}
+
 	t.numbers--
-	in.grown, in.changed = true, true
+	in.grown = true
+	in.changed = true
 	delete(in.lostSamples, e.key)
 	delete(in.byKey, e.key)
 	delete(in.byNumber, e.number)

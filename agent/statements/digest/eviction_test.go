@@ -23,6 +23,7 @@ func TestAPreparedStatementOutlivesItsDigest(t *testing.T) {
 	for i := range 2 * maxRecent {
 		b.table.Text(Text{ID: "a", Hash: uint64(i) + 1, Text: []byte("y1 2")})
 	}
+
 	want := Known{Digest: key("nightly"), Text: "nightly ?"}
 	t.Run("as long as there is no room it is other, and its records have its text", func(t *testing.T) {
 		before := of(b.tick()["a"])["other"].Duration.Count
@@ -53,6 +54,7 @@ func TestLateBusyStatementGetsADigest(t *testing.T) {
 		b.run("a", "busy 1", time.Second, false)
 		b.run("a", "another 1", time.Second, false)
 	}
+
 	// All others but the lightest stay at work.
 	minute := func() {
 		b.tick()

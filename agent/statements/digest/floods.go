@@ -7,9 +7,11 @@ import "time"
 // therefore mutes such a text: the kernel counts it like any other, and its executions have no records.
 const (
 	// A text is muted at its floodOfText-th event in a second in which the instance's changes have had floodOfInstance.
-	floodOfInstance, floodOfText = 1000, 20
+	floodOfInstance = 1000
+	floodOfText     = 20
 	// A digest is reported again once it has had fewer than calmCalls within calmPeriod.
-	calmCalls, calmPeriod = 20, 10 * time.Second
+	calmCalls  = 20
+	calmPeriod = 10 * time.Second
 )
 
 // floods follows the rate of an instance's changes.

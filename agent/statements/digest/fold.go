@@ -44,7 +44,8 @@ func (in *instance) refold(k Kept) Kept {
 				parts.guarded = folded
 				k.cover.parts = &parts
 			}
-			k.Key, k.Text = foldedKey(folded), folded
+			k.Key = foldedKey(folded)
+			k.Text = folded
 		}
 	}
 	return k

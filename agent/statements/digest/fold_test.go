@@ -21,7 +21,10 @@ func (sqlLexer) AppendNormalized(dst, text []byte, limit int) []byte {
 func TestNumberedTablesShareADigestOnlyWhileFoldingIsOn(t *testing.T) {
 	s := Server{ID: "a", Lexer: sqlLexer{}, Top: DefaultTop}
 	b := newBench(t, s)
-	const plain, prepared = "select c1 from account", "select 2 from ledger_9999"
+	const (
+		plain    = "select c1 from account"
+		prepared = "select 2 from ledger_9999"
+	)
 	id := b.run("a", plain, time.Second, false).Digest
 	b.run("a", prepared, time.Second, false)
 	for _, s.FoldTables = range []bool{false, true, false} {
@@ -40,6 +43,7 @@ func TestNumberedTablesShareADigestOnlyWhileFoldingIsOn(t *testing.T) {
 		} else {
 			require.Equal(t, 1024, len(ids))
 		}
+
 		require.Equal(t, id, b.run("a", plain+" ", time.Second, false).Digest)
 		b.tick()
 		b.requireSum(t, "a")

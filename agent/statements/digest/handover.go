@@ -97,7 +97,9 @@ func (k *Kept) textInfo() textInfo {
 
 // resume restores a saved description into a new entry.
 func (in *instance) resume(e *entry, k Kept) {
-	e.operation, e.privileges, e.holds = k.Operation, k.Privileges, k.Holds
+	e.operation = k.Operation
+	e.privileges = k.Privileges
+	e.holds = k.Holds
 	e.described = k.Text != "" && !k.Partial
 	e.tables = k.Tables
 	e.relations = k.relations

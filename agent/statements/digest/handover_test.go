@@ -31,6 +31,7 @@ func TestHandoverRestoresTheTable(t *testing.T) {
 		number := b.kernel.texts[mapping{"a", all[0].Key}]
 		require.Equal(t, Known{Digest: key("select"), Text: "select ?"}, b.end("a", all[0].Key, number, time.Second, false))
 	}
+
 	require.Equal(t, uint64(1), b.table.Stats().Records-2, "the kernel was told by the first, and counts by itself")
 	known := b.end("a", all[1].Key, 0, time.Second, false)
 	require.Equal(t, Known{Digest: key("dropgrant"), Text: "dropgrant ?", Privileges: true, Holds: state.AuditDDL}, known)
@@ -55,8 +56,10 @@ func TestUnusedDigestsSurviveTwoRestarts(t *testing.T) {
 }
 
 func TestHandoverFollowsThePolicy(t *testing.T) {
-	silent, off := server("a"), server("a")
-	silent.NoText, off.Off = true, true
+	silent := server("a")
+	off := server("a")
+	silent.NoText = true
+	off.Off = true
 	require.Empty(t, kept(t, silent, "select 1")[0].Text)
 	require.Empty(t, kept(t, server("a"), "secret 1")[0].Text)
 

@@ -107,6 +107,7 @@ func (k *fakeKernel) Digests(id string) ([]Counts, error) {
 	if k.read != nil {
 		return nil, k.read
 	}
+
 	var out []Counts
 	for _, c := range k.counted[id] {
 		if len(c.Native) == 0 && c.Batched == 0 {
@@ -191,10 +192,12 @@ func (b *bench) end(id string, hash uint64, number uint32, d time.Duration, fail
 		ran = new(counts)
 		b.ran[id] = ran
 	}
+
 	one := counts{rows: 2, sum: d}
 	if failed {
 		one.errors = 1
 	}
+
 	one.buckets.add(bucketOf(d), 1)
 	ran.add(&one)
 	if b.kernel.has(id, number) {
@@ -202,6 +205,7 @@ func (b *bench) end(id string, hash uint64, number uint32, d time.Duration, fail
 	} else {
 		number = 0
 	}
+
 	return b.table.Count(Statement{
 		ID: id, Hash: hash, Number: number, Uncounted: number == 0, Operation: "select", Failed: failed, Duration: d, Rows: 2,
 	})
@@ -224,11 +228,13 @@ func (b *bench) tick() map[string][]state.Digest {
 // their counters does. No count may fall.
 func (b *bench) note(out map[string][]state.Digest) {
 	for id, all := range out {
-		was, grown := of(b.last[id]), b.grown[id]
+		was := of(b.last[id])
+		grown := b.grown[id]
 		if grown == nil {
 			grown = new(counts)
 			b.grown[id] = grown
 		}
+
 		for _, d := range all {
 			before := counts{}
 			if w, ok := was[d.ID]; ok && w.Since.Equal(d.Since) {
@@ -243,6 +249,7 @@ func (b *bench) note(out map[string][]state.Digest) {
 			grown.add(now.since(&before))
 		}
 	}
+
 	for id := range b.last {
 		if _, ok := out[id]; !ok {
 			delete(b.grown, id)
@@ -273,10 +280,12 @@ func of(all []state.Digest) map[string]state.Digest {
 // requireSum checks that what an instance's digests grew by, up to the last tick,
 // adds up to what was run of it.
 func (b *bench) requireSum(t require.TestingT, id string) {
-	want, got := b.ran[id], b.grown[id]
+	want := b.ran[id]
+	got := b.grown[id]
 	if want == nil {
 		want = new(counts)
 	}
+
 	require.NotNil(t, got, "no tick")
 	require.Equal(t, want.errors, got.errors, "errors")
 	require.Equal(t, want.rows, got.rows, "rows")

@@ -28,7 +28,8 @@ var bounds = bucketBounds()
 
 // bucketOf returns the bucket index of d in a Prometheus native histogram with schema 1.
 func bucketOf(d time.Duration) int {
-	low, high := 0, len(bounds)
+	low := 0
+	high := len(bounds)
 	for low < high {
 		if m := (low + high) / 2; bounds[m] < int64(d) {
 			low = m + 1
@@ -52,11 +53,13 @@ func (h *histogram) add(i int, n uint64) {
 	case n == 0:
 		return
 	case len(h.n) == 0:
-		h.low, h.n = i, append(h.n[:0], 0)
+		h.low = i
+		h.n = append(h.n[:0], 0)
 	case i < h.low:
 		grown := make([]uint64, h.low-i+len(h.n))
 		copy(grown[h.low-i:], h.n)
-		h.low, h.n = i, grown
+		h.low = i
+		h.n = grown
 	case i >= h.low+len(h.n):
 		grown := make([]uint64, i-h.low+1)
 		copy(grown, h.n)
@@ -125,6 +128,7 @@ func (c *counts) since(before *counts) *counts {
 	if fell {
 		before = new(counts)
 	}
+
 	d := &counts{
 		errors: c.errors - before.errors, rows: c.rows - before.rows, sum: c.sum - before.sum, idle: c.idle - before.idle,
 		batched: c.batched - before.batched, abandoned: c.abandoned - before.abandoned, split: c.split.Since(before.split),

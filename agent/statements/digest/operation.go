@@ -13,14 +13,17 @@ func operationOf(normalized []byte) string {
 	if sqltext.IsBlock(sqltext.PostgreSQL, normalized) {
 		return "call"
 	}
+
 	text := strings.TrimLeft(string(normalized[:min(len(normalized), 32)]), " (")
 	if strings.HasPrefix(text, "prepare transaction ") {
 		return "txn"
 	}
+
 	end := strings.IndexFunc(text, func(r rune) bool { return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') })
 	if end >= 0 {
 		text = text[:end]
 	}
+
 	switch word := strings.ToLower(text); word {
 	case "select", "insert", "update", "delete", "replace", "call", "set", "show", "copy", "fetch", "prepare":
 		return word

@@ -24,6 +24,7 @@ func TestInvariants(t *testing.T) {
 			servers[i] = server(id)
 			servers[i].Top = rapid.SampledFrom([]int{0, 1, 3, 100}).Draw(r, "top")
 		}
+
 		b := newBench(r, servers...)
 		type open struct {
 			id     string
@@ -39,6 +40,7 @@ func TestInvariants(t *testing.T) {
 			if b.kernel.fail == nil {
 				require.NoError(r, err)
 			}
+
 			b.note(all)
 			var shown int
 			for _, id := range ids {
@@ -46,6 +48,7 @@ func TestInvariants(t *testing.T) {
 				require.Len(r, of(all[id]), len(all[id]), "each digest once")
 				shown += named(all[id])
 			}
+
 			stats := b.table.Stats()
 			require.Equal(r, stats.Shown, shown)
 			require.LessOrEqual(r, shown, state.MostShown(1))
@@ -58,10 +61,12 @@ func TestInvariants(t *testing.T) {
 				b.run(id, text, duration.Draw(r, "duration"), rapid.Bool().Draw(r, "failed"))
 			},
 			"kernel's own": func(r *rapid.T) {
-				b.end(rapid.SampledFrom(ids).Draw(r, "id"), 0, uint32(rapid.IntRange(1, 4).Draw(r, "number")), duration.Draw(r, "duration"), false)
+				b.end(rapid.SampledFrom(ids).Draw(r, "id"), 0, uint32(rapid.IntRange(1, 4).Draw(r, "number")),
+					duration.Draw(r, "duration"), false)
 			},
 			"begin": func(r *rapid.T) {
-				id, text := rapid.SampledFrom(ids).Draw(r, "id"), "s"+itoa(rapid.IntRange(0, 20).Draw(r, "shape"))+" 1"
+				id := rapid.SampledFrom(ids).Draw(r, "id")
+				text := "s" + itoa(rapid.IntRange(0, 20).Draw(r, "shape")) + " 1"
 				under = append(under, open{id, hashOf(text), b.kernel.texts[mapping{id, hashOf(text)}]})
 			},
 			"end": func(r *rapid.T) {
@@ -74,7 +79,8 @@ func TestInvariants(t *testing.T) {
 				b.many(rapid.SampledFrom(ids).Draw(r, "id"), "f"+itoa(rapid.IntRange(0, 5).Draw(r, "prefix"))+"-", 400)
 			},
 			"time": func(r *rapid.T) {
-				b.now = b.now.Add(rapid.SampledFrom([]time.Duration{time.Second, time.Minute, 11 * time.Minute, 31 * time.Minute}).Draw(r, "passed"))
+				b.now = b.now.Add(rapid.SampledFrom([]time.Duration{time.Second, time.Minute, 11 * time.Minute, 31 * time.Minute}).Draw(r,
+					"passed"))
 			},
 			"tick": check,
 			"counters begin anew": func(r *rapid.T) {

@@ -34,12 +34,16 @@ func (in *instance) choose(now time.Time) {
 	if in.Top == in.chosenTop && !in.grown && now.Sub(in.chosen) < chooseEvery {
 		return
 	}
-	in.chosenTop, in.grown, in.chosen = in.Top, false, now
+
+	in.chosenTop = in.Top
+	in.grown = false
+	in.chosen = now
 	all := make([]*entry, 0, len(in.byKey))
 	for _, e := range in.byKey {
 		e.decay(now)
 		all = append(all, e)
 	}
+
 	extra := min(extraSlots, in.Top)
 	slots := [reasons]int{forTime: in.Top, forErrors: extra, forPeak: extra}
 	keep := make(map[*entry]int, in.shown)
@@ -54,12 +58,14 @@ func (in *instance) choose(now time.Time) {
 			slots[reason]--
 		}
 	}
+
 	for _, e := range all {
 		if _, kept := keep[e]; !kept && e.shown && now.Sub(e.since) < Sticky && slots[e.reason] > 0 {
 			keep[e] = e.reason
 			slots[e.reason]--
 		}
 	}
+
 	replaceOneOffs(all, keep, slots[forTime])
 	for reason := range reasons {
 		rank(all, reason)
@@ -72,10 +78,12 @@ func (in *instance) choose(now time.Time) {
 				slots[reason]--
 			}
 		}
+
 		if reason == forTime && len(keep) < len(all) {
 			in.replaceStopped(all, keep, now)
 		}
 	}
+
 	for _, e := range all {
 		reason, ok := keep[e]
 		e.displaced = e.displaced && !ok
@@ -92,10 +100,12 @@ func replaceOneOffs(ranked []*entry, keep map[*entry]int, free int) {
 		if _, kept := keep[e]; kept {
 			continue
 		}
+
 		free--
 		if free >= 0 || e.calls < recurringCalls {
 			continue
 		}
+
 		for ; lightest > i; lightest-- {
 			old := ranked[lightest]
 			if reason, kept := keep[old]; kept && reason == forTime && old.calls < recurringCalls && !old.dominant {
@@ -130,11 +140,13 @@ func (in *instance) updateScores(now time.Time) {
 	total := in.tickTime()
 	for _, e := range in.byKey {
 		running := e.running
-		e.running, e.dominant = 0, dominates(e.pending.sum+running, total)
+		e.running = 0
+		e.dominant = dominates(e.pending.sum+running, total)
 		top, timed := e.pending.highest()
 		if !timed && e.pending.batched == 0 && running == 0 {
 			continue
 		}
+
 		e.decay(now)
 		// A digest whose time score was zero becomes eligible now, so recompute the top list.
 		in.grown = in.grown || e.time == 0 || e.dominant && !e.shown
@@ -145,7 +157,8 @@ func (in *instance) updateScores(now time.Time) {
 		e.time = max(e.time, float64(running))
 		e.errors += float64(e.pending.errors)
 		if rank := top - lowestBucket + 1; timed && rank >= e.peak {
-			e.peak, e.peaked = rank, now
+			e.peak = rank
+			e.peaked = now
 		}
 	}
 }
@@ -162,6 +175,7 @@ func (e *entry) decay(now time.Time) {
 	if e.errors < 1e-3 {
 		e.errors = 0
 	}
+
 	if now.Sub(e.peaked) > halfLife {
 		e.peak = 0
 	}
@@ -177,7 +191,8 @@ func (in *instance) show(e *entry, shown bool, now time.Time) {
 		e.since = now
 	default:
 		in.shown--
-		e.counted, e.published = counts{}, nil
+		e.counted = counts{}
+		e.published = nil
 	}
 	e.shown = shown
 }

@@ -29,6 +29,7 @@ func NamesTable(rule *state.AuditRule, tables sqltext.TableUses) bool {
 			covered |= x.deed
 		}
 	}
+
 	for u := range tables.All() {
 		names := func(pattern string) bool { return u.Matches(pattern) && !u.IsOwnBeside(pattern) }
 		if u.Does&covered != 0 && slices.ContainsFunc(rule.Tables, names) {
@@ -72,6 +73,7 @@ func (t *Table) mapText(in *instance, hash uint64, e *entry, s textInfo) {
 	if in.needsEachText(s.detail) && (s.detail.hasTables() || !in.staysUnmapped(e)) {
 		return
 	}
+
 	if hasRuleTable(in.rules, e.tables) && !s.detail.hasTables() {
 		s.holds |= HoldsRuleTable
 	}
@@ -95,6 +97,7 @@ func (t *Table) setRules(in *instance, next *Server) {
 	if in.Rules == next.Rules && in.Changes == next.Changes && in.Audit == next.Audit {
 		return
 	}
+
 	rules := next.Rules.List()
 	var outdated []*entry
 	for _, e := range in.byKey {
@@ -103,6 +106,7 @@ func (t *Table) setRules(in *instance, next *Server) {
 			outdated = append(outdated, e)
 		}
 	}
+
 	for _, e := range outdated {
 		t.renumber(in, e)
 	}

@@ -62,12 +62,15 @@ func (t *Table) expandScripts(in *instance) {
 		if e.statements == 0 || e.pending.isZero() {
 			continue
 		}
-		runs, unnamed := e.pending.total()+e.pending.batched, uint64(e.statements)
+
+		runs := e.pending.total() + e.pending.batched
+		unnamed := uint64(e.statements)
 		in.listed.ExtraStatements += runs * (unnamed - 1)
 		for _, p := range e.parts {
 			c := counts{batched: runs * p.calls}
 			if e.repeats() {
-				c, e.pending = e.pending.shared(p.calls), counts{}
+				c = e.pending.shared(p.calls)
+				e.pending = counts{}
 			}
 			t.countsOf(in, p.Kept).add(&c)
 			unnamed -= p.calls
@@ -91,8 +94,10 @@ func (t *Table) countsOf(in *instance, k Kept) *counts {
 
 // shared turns each call into n calls that share its duration. The histogram is accurate to one bucket.
 func (c *counts) shared(n uint64) counts {
-	out, shift := *c, int(math.Round(2*math.Log2(float64(n))))
-	out.batched, out.buckets = c.batched*n, histogram{}
+	out := *c
+	shift := int(math.Round(2 * math.Log2(float64(n))))
+	out.batched = c.batched * n
+	out.buckets = histogram{}
 	for i, calls := range c.buckets.n {
 		out.buckets.add(max(lowestBucket, c.buckets.low+i-shift), calls*n)
 	}

@@ -314,12 +314,14 @@ func (t *Table) Watch(servers []Server) error {
 		}
 		live[s.ID] = true
 	}
+
 	for id, in := range t.instances {
 		if !live[id] {
 			t.numbers -= len(in.byKey)
 			delete(t.instances, id)
 		}
 	}
+
 	for _, s := range servers {
 		t.set(s)
 	}
@@ -337,6 +339,7 @@ func (t *Table) set(s Server) {
 		}
 		return
 	}
+
 	t.setRules(in, &s)
 	in.changed = in.changed || in.NoText != s.NoText || in.Off != s.Off || in.Top != s.Top || in.TLSText != s.TLSText
 	if in.NoText != s.NoText || in.Off != s.Off {
@@ -348,6 +351,7 @@ func (t *Table) set(s Server) {
 	if in.FoldTables != s.FoldTables {
 		t.dropNumbered(in)
 	}
+
 	if in.TLSText && !s.TLSText {
 		in.templates.ranked = nil
 		for _, e := range in.byKey {
@@ -403,7 +407,8 @@ func (t *Table) Latest(id string, wanted func(text string) bool) (text string, a
 	t.countKernelError(t.read(in, t.now())) // its last tick can be a step ago
 	for _, e := range in.byNumber {
 		if e.text != "" && e.active.After(at) && wanted(e.text) {
-			text, at = e.text, e.active
+			text = e.text
+			at = e.active
 		}
 	}
 	return text, at

@@ -38,6 +38,7 @@ func TestKernelAssignedDigestNumbers(t *testing.T) {
 		require.Equal(t, Known{Digest: want}, b.end("a", 7, number, time.Second, false))
 		require.Equal(t, uint64(1), of(b.tick()["a"])[want].Duration.Count, want)
 	}
+
 	t.Run("a record of a text that never came is unsampled", func(t *testing.T) {
 		require.Equal(t, Known{Digest: "unsampled"}, b.end("a", 99, 0, time.Second, false))
 		require.Equal(t, uint64(2), of(b.tick()["a"])["unsampled"].Duration.Count)
@@ -54,6 +55,7 @@ func TestTopListRanksByTimeErrorsAndDuration(t *testing.T) {
 	for range 1000 {
 		b.run("a", "light1 1", time.Microsecond, false)
 	}
+
 	b.run("a", "failing 1", time.Microsecond, true)
 	b.run("a", "long 1", time.Hour, false)
 	b.run("a", "unimportant 1", time.Microsecond, false)
@@ -65,6 +67,7 @@ func TestTopListRanksByTimeErrorsAndDuration(t *testing.T) {
 	for i := 31; i < 60; i++ {
 		require.Contains(t, got, key("heavy"+itoa(i)))
 	}
+
 	require.LessOrEqual(t, len(got), 30+40+4)
 	b.tick()
 	b.requireSum(t, "a")
@@ -80,6 +83,7 @@ func TestADigestStaysHalfAnHour(t *testing.T) {
 	for _, shape := range []string{"x", "y", "z"} {
 		b.run("a", shape+" 1", time.Hour, false)
 	}
+
 	require.Contains(t, of(b.tick()["a"]), key("first"))
 	b.now = b.now.Add(time.Minute)
 	got := b.tick()["a"]
@@ -95,6 +99,7 @@ func TestAPromotedDigestCountsFromThenOn(t *testing.T) {
 	for _, shape := range []string{"x", "y", "z"} {
 		b.run("a", shape+" 1", time.Second, false)
 	}
+
 	b.run("a", "late 1", time.Millisecond, false)
 	before := of(b.tick()["a"])
 	require.NotContains(t, before, key("late"))
@@ -102,6 +107,7 @@ func TestAPromotedDigestCountsFromThenOn(t *testing.T) {
 	for range 7 {
 		b.run("a", "late 1", time.Hour, false)
 	}
+
 	got := of(b.tick()["a"])
 	require.Equal(t, uint64(7), got[key("late")].Duration.Count)
 	require.Equal(t, b.now, got[key("late")].Since)
@@ -119,7 +125,8 @@ func TestAPreparedStatementOutlastsTheTextsOfANeighbour(t *testing.T) {
 }
 
 func TestSumOverflowIsNotAReset(t *testing.T) {
-	before, now := counts{rows: 5, sum: math.MaxInt64}, counts{rows: 6, sum: math.MinInt64 + 9}
+	before := counts{rows: 5, sum: math.MaxInt64}
+	now := counts{rows: 6, sum: math.MinInt64 + 9}
 	require.Equal(t, &counts{rows: 1, sum: 10}, now.since(&before))
 }
 
@@ -134,6 +141,7 @@ func TestPolicies(t *testing.T) {
 		for _, d := range b.tick()["a"] {
 			require.Empty(t, d.Text)
 		}
+
 		b.watch(server("a"))
 		// The kernel has a number for it, as for one with other literals, and tells no text.
 		require.Equal(t, "after ?", b.run("a", "after 1", time.Second, false).Text)
@@ -220,6 +228,7 @@ func TestWhatIsAudited(t *testing.T) {
 		require.True(t, found)
 		require.Equal(t, want, got, audit)
 	}
+
 	_, found := b.table.Audited("a", 7)
 	require.False(t, found)
 	_, found = b.table.Audited("b", 7)
@@ -254,12 +263,14 @@ func TestAnAuditedChangeKeepsItsTextWithoutRoom(t *testing.T) {
 	for range 3 {
 		require.Equal(t, want, b.run("a", "drop 1", time.Second, false))
 	}
+
 	require.Equal(t, Known{Digest: key("new")}, b.run("a", "new 1", time.Second, false), "of others there are too many")
 	require.Equal(t, Known{Digest: key("secretdrop"), Holds: state.AuditDDL}, b.run("a", "secretdrop 1", time.Second, false))
 	t.Run("and for no longer than it takes", func(t *testing.T) {
 		for i := range 3 * maxRecentTexts {
 			b.run("a", "drop "+strconv.Itoa(i), time.Second, false)
 		}
+
 		texts := 0
 		for _, generation := range []map[recentKey]textInfo{b.table.recent.young, b.table.recent.old} {
 			for _, s := range generation {
@@ -333,16 +344,19 @@ func TestNodeDigestBudgetIsShared(t *testing.T) {
 	for i := range 12 {
 		servers = append(servers, server("db-"+itoa(i)))
 	}
+
 	b := newBench(t, servers...)
 	for _, s := range servers {
 		b.many(s.ID, "x", maxNumbers)
 	}
+
 	require.Equal(t, maxNodeNumbers, b.table.Stats().Numbers)
 	all := b.tick()
 	require.Equal(t, DefaultTop, named(all["db-0"]))
 	for i := 12; i < 48; i++ {
 		servers = append(servers, server("db-"+itoa(i)))
 	}
+
 	b.watch(servers...)
 	b.tick()
 	require.LessOrEqual(t, b.table.Stats().Numbers, maxNodeNumbers)
@@ -350,6 +364,7 @@ func TestNodeDigestBudgetIsShared(t *testing.T) {
 		b.many(s.ID, "x", 250)
 		require.LessOrEqual(t, b.table.Stats().Numbers, maxNodeNumbers)
 	}
+
 	b.now = b.now.Add(chooseEvery)
 	all = b.tick()
 	for _, s := range servers {
@@ -416,6 +431,7 @@ func TestKernelCounterReset(t *testing.T) {
 	for range 5 {
 		b.run("a", "x 1", time.Second, false)
 	}
+
 	b.tick()
 	b.kernel.counted = map[string]map[uint32]*Counts{}
 	b.tick()
@@ -423,6 +439,7 @@ func TestKernelCounterReset(t *testing.T) {
 	for range 9 {
 		b.run("a", "x 1", time.Second, false)
 	}
+
 	b.tick()
 	b.requireSum(t, "a")
 }
@@ -468,11 +485,13 @@ func TestAMillionDistinctTexts(t *testing.T) {
 			b.tick()
 		}
 	}
+
 	got := b.tick()["a"]
 	var total uint64
 	for _, d := range got {
 		total += d.Duration.Count
 	}
+
 	require.Equal(t, uint64(1_000_000), total)
 	require.LessOrEqual(t, b.table.Stats().Numbers, maxNumbers)
 	grown := int64(heap()) - int64(before)
@@ -496,11 +515,13 @@ func TestEventsAndTicksAtTheSameTime(t *testing.T) {
 			}
 		})
 	}
+
 	for range 20 {
 		_, err := table.Tick()
 		require.NoError(t, err)
 		table.Stats()
 	}
+
 	events.Wait()
 	out, err := table.Tick()
 	require.NoError(t, err)

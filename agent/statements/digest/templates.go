@@ -45,7 +45,8 @@ func (t *Table) Templates(id string, finished []Transactions) (all []state.Templ
 	if in == nil {
 		return nil
 	}
-	l, now := &in.templates, t.now()
+	l := &in.templates
+	now := t.now()
 	decay := math.Exp2(-float64(now.Sub(l.decayedAt)) / float64(templateHalfLife))
 	for i := range l.ranked {
 		l.ranked[i].score *= decay
@@ -71,35 +72,43 @@ func (t *Table) Templates(id string, finished []Transactions) (all []state.Templ
 
 // nameTemplate leaves the ID empty if no statement is known.
 func (in *instance) nameTemplate(x Transactions, now time.Time) state.Template {
-	h, known := fnv.New64a(), false
+	h := fnv.New64a()
+	known := false
 	for i, number := range x.Numbers {
 		step := &x.Steps[i]
 		step.Digest = fixedName(number)
 		if e := in.byNumber[number]; e != nil {
-			step.Digest, step.Text, known = digestID(e.key), e.text, true
+			step.Digest = digestID(e.key)
+			step.Text = e.text
+			known = true
 		}
 		fmt.Fprintln(h, step.Digest)
 	}
+
 	if known {
-		x.ID, x.Since = digestID(h.Sum64()), now
+		x.ID = digestID(h.Sum64())
+		x.Since = now
 	}
 	return x.Template
 }
 
 // add counts x under its own template or under "other". counted has the templates with unpublished counts.
 func (l *templateList) add(x state.Template, counted map[string]bool) {
-	weight, lightest := float64(x.Busy+x.Idle), -1
+	weight := float64(x.Busy + x.Idle)
+	lightest := -1
 	counted[x.ID] = true
 	for i := range l.ranked {
 		r := &l.ranked[i]
 		if r.ID == x.ID {
-			r.Template, r.score = r.Plus(x), max(r.score, weight)
+			r.Template = r.Plus(x)
+			r.score = max(r.score, weight)
 			return
 		}
 		if !counted[r.ID] && (lightest < 0 || r.score < l.ranked[lightest].score) {
 			lightest = i
 		}
 	}
+
 	switch {
 	case x.ID != "" && len(l.ranked) < maxTemplates:
 		l.ranked = append(l.ranked, rankedTemplate{x, weight})

@@ -22,7 +22,8 @@ func TestTemplatesAddUpAndFollowThePolicy(t *testing.T) {
 	count := func(id string) []state.Template {
 		return b.table.Templates(id, []Transactions{b.transaction(id, "update 1", time.Second)})
 	}
-	first, second := count("a"), count("a")
+	first := count("a")
+	second := count("a")
 	require.Equal(t, []state.TemplateStep{{Digest: key("update"), Text: "update ?", Calls: 6, Idle: 2 * time.Second}}, second[0].Steps)
 	require.Equal(t, first, state.TemplatesBetween(first, second))
 	require.Empty(t, state.TemplatesBetween(second, second))
@@ -40,6 +41,7 @@ func TestAHeavyTemplateEntersAFullList(t *testing.T) {
 	for i := range maxTemplates + 5 {
 		steady = append(steady, b.transaction("a", fmt.Sprint("light", i), time.Millisecond))
 	}
+
 	before := b.table.Templates("a", steady)
 	after := b.table.Templates("a", append(steady, b.transaction("a", "heavy", 2*time.Millisecond)))
 	require.Len(t, after, maxTemplates+1)

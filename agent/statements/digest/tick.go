@@ -22,11 +22,13 @@ func (t *Table) Tick() (map[string][]state.Digest, error) {
 	for _, in := range t.instances {
 		errs = append(errs, t.read(in, now))
 	}
+
 	for _, in := range t.instances {
 		errs = append(errs, t.trim(in), t.promote(in, now))
 		t.requestTexts(in, now)
 		t.expandScripts(in)
 	}
+
 	out := make(map[string][]state.Digest, len(t.instances))
 	for id, in := range t.instances {
 		out[id] = in.publish(now)
@@ -38,7 +40,8 @@ func (t *Table) Tick() (map[string][]state.Digest, error) {
 func (t *Table) TickOne(id string) ([]state.Digest, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	in, now := t.instances[id], t.now()
+	in := t.instances[id]
+	now := t.now()
 	if in == nil {
 		return nil, nil
 	}
@@ -112,16 +115,19 @@ func (in *instance) fixed() []fixedDigest {
 // read collects the kernel's counters for one instance.
 func (t *Table) read(in *instance, now time.Time) error {
 	t.ticks++
-	in.noIdle, in.noStale = false, false
+	in.noIdle = false
+	in.noStale = false
 	if k, ok := t.kernel.(incrementalKernel); ok {
 		changed, err := k.ChangedDigestsOf(in.ID)
 		t.merge(in, changed, now)
 		return errors.Join(err, t.sweep(in))
 	}
+
 	all, err := t.kernel.Digests(in.ID)
 	if err != nil {
 		return fmt.Errorf("read digests of %q: %w", in.ID, err)
 	}
+
 	t.merge(in, all, now)
 	in.forget(t.ticks)
 	return t.sweep(in)
@@ -130,10 +136,12 @@ func (t *Table) read(in *instance, now time.Time) error {
 // merge adds the increase of the given counters since their last reading.
 func (t *Table) merge(in *instance, all []Counts, now time.Time) {
 	for i := range all {
-		k, c := &all[i], all[i].counts()
+		k := &all[i]
+		c := all[i].counts()
 		if e, ok := in.byNumber[k.Number]; ok {
 			d := c.since(&e.kernel)
-			e.kernel, e.read = *c, t.ticks
+			e.kernel = *c
+			e.read = t.ticks
 			if succeeded(d, c) {
 				in.learn(e, Accepted)
 			}
@@ -143,10 +151,12 @@ func (t *Table) merge(in *instance, all []Counts, now time.Time) {
 			}
 			continue
 		}
+
 		before := in.seen[k.Number]
 		if before == nil {
 			before = new(stray)
 		}
+
 		in.fixedCounts(k.Number).add(c.since(&before.counts))
 		in.seen[k.Number] = &stray{counts: *c, read: t.ticks}
 	}
@@ -225,7 +235,9 @@ func (in *instance) flushPending() {
 		}
 		e.pending = counts{}
 	}
-	in.promotion.otherTime, in.promotion.fixedTime = in.other.sum, in.fixedTime()
+
+	in.promotion.fixedTime = in.fixedTime()
+	in.promotion.otherTime = in.other.sum
 }
 
 // digests returns a copy of the top digests and the fixed digests.
@@ -236,6 +248,7 @@ func (in *instance) digests() []state.Digest {
 			entries = append(entries, e)
 		}
 	}
+
 	slices.SortFunc(entries, func(a, b *entry) int {
 		return cmp.Or(cmp.Compare(b.counted.sum, a.counted.sum), cmp.Compare(a.number, b.number))
 	})
@@ -248,9 +261,12 @@ func (in *instance) digests() []state.Digest {
 			e.id = digestID(e.key)
 		}
 		d := e.counted.digest(e.id, e.published)
-		d.Operation, d.Text, d.Since = e.operation, e.text, e.since
+		d.Operation = e.operation
+		d.Text = e.text
+		d.Since = e.since
 		out = append(out, d)
 	}
+
 	for _, f := range in.fixed() {
 		if f.id != state.DigestBatch || !f.isZero() {
 			out = append(out, f.digest(f.id, f.native()))

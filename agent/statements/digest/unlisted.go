@@ -24,6 +24,7 @@ func (u *unlistedCounts) add(e *entry) {
 	if u.byKey == nil {
 		u.byKey = map[uint64]*state.UnlistedDigest{}
 	}
+
 	d := u.byKey[e.key]
 	if d == nil {
 		if len(u.byKey) >= maxNumbers {
@@ -32,6 +33,7 @@ func (u *unlistedCounts) add(e *entry) {
 		d = &state.UnlistedDigest{ID: digestID(e.key), First: e.active}
 		u.byKey[e.key] = d
 	}
+
 	c := &e.pending
 	d.Calls += c.total() + c.batched
 	d.Batched += c.batched
@@ -44,20 +46,25 @@ func (u *unlistedCounts) add(e *entry) {
 func (t *Table) Unlisted(id string) *state.Unlisted {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	in, now := t.instances[id], t.now()
+	in := t.instances[id]
+	now := t.now()
 	if in == nil {
 		return nil
 	}
-	u, calls := &in.unlisted, in.other.total()+in.other.batched
+
+	u := &in.unlisted
+	calls := in.other.total() + in.other.batched
 	if u.latest != nil && (calls == u.otherCalls || now.Sub(u.latest.Until) < unlistedPeriod) {
 		return u.latest
 	}
+
 	next := &state.Unlisted{Until: now, Untracked: calls - u.otherCalls}
 	next.Digests = make([]state.UnlistedDigest, 0, len(u.byKey))
 	for _, d := range u.byKey {
 		next.Digests = append(next.Digests, *d)
 		next.Untracked -= min(next.Untracked, d.Calls)
 	}
+
 	slices.SortFunc(next.Digests, func(a, b state.UnlistedDigest) int { return cmp.Compare(a.ID, b.ID) })
 	*u = unlistedCounts{latest: next, otherCalls: calls}
 	return next

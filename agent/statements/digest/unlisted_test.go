@@ -21,13 +21,16 @@ func TestEachUnlistedCallIsInOnePeriod(t *testing.T) {
 			b.tick()
 			require.Same(t, previous, b.table.Unlisted("a"))
 		}
+
 		b.now = b.now.Add(unlistedPeriod)
 		previous = b.table.Unlisted("a")
 		require.Zero(t, previous.Untracked)
 		require.Len(t, previous.Digests, 1)
 		d := previous.Digests[0]
 		require.WithinDuration(t, first, d.First, time.Second)
-		d.First, d.Rows, d.CPU = time.Time{}, 0, 0
+		d.First = time.Time{}
+		d.Rows = 0
+		d.CPU = 0
 		require.Equal(t, state.UnlistedDigest{ID: key("lookup"), Calls: 3, Busy: 3 * time.Millisecond}, d)
 	}
 }

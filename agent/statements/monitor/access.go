@@ -64,13 +64,15 @@ func (re *Records) checkStatement(r *probe.Record, known digest.Known) bool {
 	// Failed statements count, because part of a text or of a DROP can have taken effect.
 	if drops := known.Holds&digest.HoldsDrop != 0; (drops || known.Privileges) && r.Operation != "prepare" {
 		s := re.identity(r.ID, r.Connection, r.Client, r.Peer)
-		s.Digest, s.Text = known.Digest, known.Text
+		s.Digest = known.Digest
+		s.Text = known.Text
 		if r.Error {
 			s.State = "failed"
 		}
 		if drops {
 			re.access.Statement(r.ID, state.AccessDrop, s, r.Ended)
 		}
+
 		if known.Privileges {
 			re.access.Statement(r.ID, state.AccessPrivilege, s, r.Ended)
 		}

@@ -23,6 +23,7 @@ func increases(before, after []state.Digest) map[digestLife]*amount {
 	for i := range before {
 		earlier[lifeOf(&before[i])] = &before[i]
 	}
+
 	since := func(now, old uint64) float64 { return float64(now - min(now, old)) }
 	all := make(map[digestLife]*amount, len(after))
 	for i := range after {
@@ -66,6 +67,7 @@ func (a *amount) addTo(d *state.Digest) {
 		native[bucket] += uint64(n)
 		d.Duration.Count += uint64(n)
 	}
+
 	d.Duration.Native = native
 	d.Duration.Sum += a.split.Total()
 	d.Time = d.Time.Plus(a.split)
@@ -88,9 +90,11 @@ func (a *amount) takeFrom(d *state.Digest) {
 // shareOf gives a part of a sample its share of each class of the measured time.
 func shareOf(measured, part, whole state.TimeSplit) state.TimeSplit {
 	of := func(c state.WaitClass) time.Duration {
-		own, all := part.Of(c), whole.Of(c)
+		own := part.Of(c)
+		all := whole.Of(c)
 		if all == 0 {
-			own, all = part.Total(), max(1, whole.Total())
+			own = part.Total()
+			all = max(1, whole.Total())
 		}
 		return time.Duration(float64(measured.Of(c)) * float64(own) / float64(all))
 	}

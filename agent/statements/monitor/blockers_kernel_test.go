@@ -34,7 +34,8 @@ func (superuser) Login(_ context.Context, t activeprobe.Target) (*activeprobe.Lo
 
 func TestBlockersOfRealSessions(t *testing.T) {
 	db := dbserver.Postgres(t, dbserver.Dir(t), dbserver.Port(t), dbserver.Cgroup(t))
-	mo, prober := newMonitor(t), activeprobe.New(superuser{}, activeprobe.Dialer("/proc"))
+	mo := newMonitor(t)
+	prober := activeprobe.New(superuser{}, activeprobe.Dialer("/proc"))
 	mo.probe.Open(t.Context(), cmp.Or(os.Getenv("MOORING_TEST_MODES"), "auto"))
 	require.NotNil(t, mo.probe.timer, mo.probe.status.Detail)
 	var background sync.WaitGroup
@@ -117,7 +118,8 @@ func TestIdleBlockersOfRealSessions(t *testing.T) {
 		"--performance-schema=ON", "--performance-schema-instrument=wait/lock/metadata/sql/mdl=ON")
 	db.MariaDB(t, "CREATE TABLE sbtest.t (a int) ENGINE=MyISAM; CREATE USER mooring; GRANT ALL ON *.* TO mooring",
 		"--user=root", "--socket="+db.Socket)
-	mo, prober := newMonitor(t), activeprobe.New(superuser{}, activeprobe.Dialer("/proc"))
+	mo := newMonitor(t)
+	prober := activeprobe.New(superuser{}, activeprobe.Dialer("/proc"))
 	mo.probe.Open(t.Context(), cmp.Or(os.Getenv("MOORING_TEST_MODES"), "auto"))
 	require.NotNil(t, mo.probe.timer, mo.probe.status.Detail)
 	var background sync.WaitGroup
@@ -133,15 +135,19 @@ func TestIdleBlockersOfRealSessions(t *testing.T) {
 
 	connect := func(application string) *sql.DB {
 		config := mysql.NewConfig()
-		config.User, config.Passwd, config.DBName = dbserver.MariaDBUser, dbserver.MariaDBUser, "sbtest"
-		config.Addr, config.ConnectionAttributes = db.Address(), "program_name:"+application
+		config.User = dbserver.MariaDBUser
+		config.Passwd = dbserver.MariaDBUser
+		config.DBName = "sbtest"
+		config.Addr = db.Address()
+		config.ConnectionAttributes = "program_name:" + application
 		connector, err := mysql.NewConnector(config)
 		require.NoError(t, err)
 		client := sql.OpenDB(connector)
 		t.Cleanup(func() { client.Close() })
 		return client
 	}
-	holder, waiter := connect("backup"), connect("teller")
+	holder := connect("backup")
+	waiter := connect("teller")
 	_, err := holder.Exec("LOCK TABLES t WRITE")
 	require.NoError(t, err)
 	background.Go(func() { waiter.ExecContext(t.Context(), "DELETE FROM t") })

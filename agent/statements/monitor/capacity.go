@@ -37,6 +37,7 @@ func capacityCheck(c probe.Capacity, maps map[string]probe.Fill) state.Capabilit
 			full = append(full, m[1])
 		}
 	}
+
 	detail := fmt.Sprintf("node size %d, for %d connections", c.Instances, c.Connections())
 	if len(full) > 0 {
 		detail = fmt.Sprintf("more than %d%% of the room for %s is in use: raise --node-size above %d, and the agent's memory limit with it",

@@ -29,18 +29,23 @@ func TestCapacityCheck(t *testing.T) {
 }
 
 func TestLossesAreAuditGapsOfTheirInstance(t *testing.T) {
-	mo, start := newMonitor(t), time.Now()
+	mo := newMonitor(t)
+	start := time.Now()
 	mo.defaults.Audit = state.AuditWrite
 	mo.records.recorder.Watch(map[string]record.Origin{"full": {}, "tls": {}})
 	records, cancel := mo.records.recorder.Subscribe("", []string{record.KindWrite})
 	defer cancel()
 	for second, n := range []uint64{0, 3, 3, 4, 4, 4, 4, 4, 4, 4} {
 		mo.recordLosses([]state.InstanceStatus{
-			{Instance: state.Instance{ID: "full"}, Statements: &state.Statements{Lost: map[string]uint64{"audit": n, "connections_full": n}}},
+			{
+				Instance:   state.Instance{ID: "full"},
+				Statements: &state.Statements{Lost: map[string]uint64{"audit": n, "connections_full": n}},
+			},
 			{Instance: state.Instance{ID: "tls"}, Statements: &state.Statements{Lost: map[string]uint64{"audit": n}}},
 		}, start.Add(time.Duration(second)*time.Second))
 		mo.records.recorder.EndGap("full") // as each tick without a TLS gap does
 	}
+
 	require.Len(t, records.C, 1)
 	gap := <-records.C
 	require.Equal(t, []any{"full", record.GapLost, 3.0, false}, []any{gap.Instance, gap.Reason, gap.DurationSeconds, gap.Ongoing})

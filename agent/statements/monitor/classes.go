@@ -10,7 +10,10 @@ import (
 )
 
 // These stand for the kinds that a stream has only with an audit.
-const auditedDDL, auditedSessions = "audited ddl", "audited sessions"
+const (
+	auditedDDL      = "audited ddl"
+	auditedSessions = "audited sessions"
+)
 
 // recordedKinds returns the kinds and classes of which the settings record every statement.
 func recordedKinds(p state.StatementsPolicy, sessions state.SessionsPolicy) []string {

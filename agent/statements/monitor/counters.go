@@ -34,7 +34,8 @@ type counters struct {
 // update reads as much of an instance as its lane and its activity call for.
 func (mo *Monitor) update(c *counters, in *state.Instance, moved bool, now time.Time) error {
 	depth := mo.Lanes.Of(in.ID)
-	c.statements.Threshold, c.statements.TLSText = mo.policyOf(in).Slow, mo.tlsTextOf(in)
+	c.statements.Threshold = mo.policyOf(in).Slow
+	c.statements.TLSText = mo.tlsTextOf(in)
 	moved = mo.records.exemplars.takeAdded(in.ID) || moved
 	c.outdated = c.outdated || moved || mo.probe.digests.Changed(in.ID)
 	// Estimates for pauses, and the load of long statements, are assigned to digests tick by tick.
@@ -47,7 +48,8 @@ func (mo *Monitor) update(c *counters, in *state.Instance, moved bool, now time.
 	case !moved:
 		return nil
 	default:
-		kernelTime, notable := c.kernelTime, c.notable
+		kernelTime := c.kernelTime
+		notable := c.notable
 		if err := mo.readTotals(c, in.ID, mo.probe.timer.QuickTotals); err != nil {
 			return err
 		}
@@ -65,26 +67,35 @@ func (mo *Monitor) readDetails(c *counters, in *state.Instance, now time.Time) e
 	if err != nil {
 		return err
 	}
+
 	totals := mo.probe.digests.Totals(in.ID)
 	c.extraStatements = totals.ExtraStatements
 	if err := mo.readTotals(c, in.ID, mo.probe.timer.Totals); err != nil {
 		return err
 	}
+
 	transactions, err := mo.probe.timer.Transactions(in.ID)
 	if err != nil {
 		return err
 	}
+
 	s := &c.statements
-	s.Digests, s.Abandoned, s.Idle, s.Transactions = digests, totals.Abandoned, totals.Idle, nil
+	s.Digests = digests
+	s.Abandoned = totals.Abandoned
+	s.Idle = totals.Idle
+	s.Transactions = nil
 	// The kernel's total can be ahead of the digests by the events that are waiting, and a decrease would mean a reset.
 	s.Time = s.Time.Plus(totals.Time.Minus(s.Time))
 	for _, t := range transactions {
 		s.Transactions = append(s.Transactions, state.Transaction{Outcome: t.Outcome, Duration: distribution(t.Distribution)})
 	}
+
 	s.Unlisted = mo.probe.digests.Unlisted(in.ID)
 	s.Unread = c.unread.Update(in.Engine.Wire(), c.operations, s.Digests, mo.policyOf(in).DigestsOff)
 	mo.tlsStatusOf(in.ID).countUnread(s, mo.probe.timer.TLSPauses(in.ID), time.Now())
-	c.detailed, c.outdated, c.newDigests = now, false, true
+	c.detailed = now
+	c.outdated = false
+	c.newDigests = true
 	return nil
 }
 
@@ -93,13 +104,19 @@ func (mo *Monitor) readTotals(c *counters, id string, read func(id string) (prob
 	if err != nil {
 		return err
 	}
-	s, t := &c.statements, &totals.Traffic
+
+	s := &c.statements
+	t := &totals.Traffic
 	s.Traffic = state.Traffic{
 		Statements: c.extraStatements, StreamInBytes: t.StreamInBytes, StreamOutBytes: t.StreamOutBytes,
 		SeenBytes: t.SeenBytes, SocketBytes: t.SocketBytes,
 	}
-	s.Slow, s.AcceptedLogins, s.UnclearLogins, s.Lost = t.Slow, t.AcceptedLogins, t.UnclearLogins, totals.Lost
-	c.kernelTime, c.notable = state.TimeSplit(totals.Time), 0
+	s.Slow = t.Slow
+	s.AcceptedLogins = t.AcceptedLogins
+	s.UnclearLogins = t.UnclearLogins
+	s.Lost = totals.Lost
+	c.kernelTime = state.TimeSplit(totals.Time)
+	c.notable = 0
 	c.operations = slices.Grow([]state.Operation(nil), len(totals.Operations))
 	for _, o := range totals.Operations {
 		c.operations = append(c.operations, state.Operation{
@@ -135,5 +152,6 @@ func (c *counters) setLoad(now time.Time, s *state.Statements, running []request
 		s.Digests = slices.Clone(s.Digests) // earlier snapshots have them
 	}
 	c.meter.update(now, c.operations, s, running)
-	c.statements.Digests, c.newDigests = s.Digests, false
+	c.statements.Digests = s.Digests
+	c.newDigests = false
 }

@@ -199,7 +199,15 @@ func TestALargeWriteIsRecordedByDefault(t *testing.T) {
 	} {
 		k := newKeeping(t)
 		k.Text(&probe.Text{ID: "a", Hash: 1, Text: []byte(c.text)})
-		k.Record(&probe.Record{ID: "a", Hash: 1, Uncounted: true, Operation: c.operation, Rows: c.rows, Connection: 2, Client: testClient(2)})
+		k.Record(&probe.Record{
+			ID:         "a",
+			Hash:       1,
+			Uncounted:  true,
+			Operation:  c.operation,
+			Rows:       c.rows,
+			Connection: 2,
+			Client:     testClient(2),
+		})
 
 		require.Equal(t, c.recorded, len(k.kept) == 1, "%s with %d rows", c.text, c.rows)
 		for _, r := range k.kept {

@@ -76,6 +76,7 @@ func (d dialect) classes(text []byte, does sqltext.Deeds, drops bool) state.Audi
 	if does == sqltext.Writes && slices.ContainsFunc(sqltext.Steps(sqltext.Dialect(d), d.trim(text)), executes) {
 		does |= sqltext.Reads
 	}
+
 	var holds state.Audit
 	for effect, class := range auditClasses {
 		if does&effect != 0 {
@@ -109,6 +110,7 @@ func dialectOf(e state.Engine) dialect {
 	if e.Traits().QuotedStrings || e.Gateway() && e.Wire() == state.WirePostgreSQL {
 		return dialect(sqltext.PostgreSQL | sqltext.QuotedStrings)
 	}
+
 	switch e.Wire() {
 	case state.WireMySQL:
 		return dialect(sqltext.MySQL)

@@ -48,7 +48,8 @@ func TestParameterTypesAreNotPartOfTheText(t *testing.T) {
 // TestDigestNumbersMatchTheKernel: package digest knows the kernel's numbers and does
 // not import it.
 func TestDigestNumbersMatchTheKernel(t *testing.T) {
-	require.Equal(t, []uint32{probe.DigestNone, probe.DigestTLS, probe.DigestUnsampled, probe.DigestOther, probe.DigestBatch, probe.FirstDigest},
+	require.Equal(t,
+		[]uint32{probe.DigestNone, probe.DigestTLS, probe.DigestUnsampled, probe.DigestOther, probe.DigestBatch, probe.FirstDigest},
 		[]uint32{digest.NumberNone, digest.NumberTLS, digest.NumberUnsampled, digest.NumberOther, digest.NumberBatch, digest.FirstNumber})
 }
 

@@ -65,6 +65,7 @@ func (e events) Text(t *probe.Text) {
 	for _, m := range t.Members {
 		x.Members = append(x.Members, digest.Member{Number: m.Digest, Hash: m.Hash})
 	}
+
 	x.Decoded, x.Session = e.sessions.Text(t)
 	defer clear(x.Decoded)
 	e.digests.Text(x)
@@ -89,7 +90,8 @@ func (e events) Record(r *probe.Record) {
 		tracked = e.sessions.Last(r.ID, r.Connection)
 	}
 	if tracked.Executed != 0 {
-		r.Hash, r.Digest = tracked.Executed, 0
+		r.Hash = tracked.Executed
+		r.Digest = 0
 	}
 	known := e.digests.Count(digest.Statement{
 		ID: r.ID, Hash: r.Hash, Number: r.Digest, Uncounted: r.Uncounted, Operation: r.Operation,
@@ -115,8 +117,10 @@ func (e events) Record(r *probe.Record) {
 	if r.Batched && !r.Audited && rules == "" && !change {
 		return // the batch has a record of its own
 	}
-	audited, class := r.Audited, classOf(known.Holds)
-	holds, found := false, false
+	audited := r.Audited
+	class := classOf(known.Holds)
+	holds := false
+	found := false
 	if r.Uncounted {
 		// The kernel did not have the audit classes of this text yet.
 		holds, found = e.digests.Audited(r.ID, r.Hash)
@@ -158,14 +162,38 @@ func (e events) Record(r *probe.Record) {
 	}
 
 	e.records.Statement(&record.Statement{
-		ID: r.ID, Slow: slow, Failed: r.Failed, Audited: audited, Class: class, Operation: r.Operation, Code: code,
-		Ended: r.Ended, Duration: r.Duration, FirstByte: r.FirstByte, Blocked: r.Blocked,
-		RequestBytes: r.RequestBytes, ResponseBytes: r.ResponseBytes, Rows: r.Rows,
-		Statements: max(r.Statements, known.Statements), Settings: tracked.Settings,
-		Connection: r.Connection, Client: r.Client, Peer: r.Peer.Address, Digest: known.Digest, Text: known.Text, Privileges: known.Privileges,
-		Abandoned: r.Abandoned, Traceparent: r.Traceparent, Time: state.TimeSplit(r.Time),
-		Tags: tags, Rules: rules, Tables: known.ShownTables, Drops: known.Holds&digest.HoldsDrop != 0, Change: change,
-		Temporary: temporary, Large: large,
+		ID:            r.ID,
+		Slow:          slow,
+		Failed:        r.Failed,
+		Audited:       audited,
+		Class:         class,
+		Operation:     r.Operation,
+		Code:          code,
+		Ended:         r.Ended,
+		Duration:      r.Duration,
+		FirstByte:     r.FirstByte,
+		Blocked:       r.Blocked,
+		RequestBytes:  r.RequestBytes,
+		ResponseBytes: r.ResponseBytes,
+		Rows:          r.Rows,
+		Statements:    max(r.Statements, known.Statements),
+		Settings:      tracked.Settings,
+		Connection:    r.Connection,
+		Client:        r.Client,
+		Peer:          r.Peer.Address,
+		Digest:        known.Digest,
+		Text:          known.Text,
+		Privileges:    known.Privileges,
+		Abandoned:     r.Abandoned,
+		Traceparent:   r.Traceparent,
+		Time:          state.TimeSplit(r.Time),
+		Tags:          tags,
+		Rules:         rules,
+		Tables:        known.ShownTables,
+		Drops:         known.Holds&digest.HoldsDrop != 0,
+		Change:        change,
+		Temporary:     temporary,
+		Large:         large,
 	})
 }
 
@@ -200,10 +228,12 @@ func classOf(holds state.Audit) string {
 // Session implements bpf.EventHandler.
 func (e events) Session(s *probe.Session) {
 	defer panics.Recover(nil)
-	kind, code := record.KindLogin, s.Code
+	kind := record.KindLogin
+	code := s.Code
 	if s.Unclear {
 		code = record.CodeUnknown
 	}
+
 	switch s.Event {
 	case probe.SessionMoved:
 		e.records.Moved(s.ID, s.Connection, s.Client)
@@ -213,9 +243,11 @@ func (e events) Session(s *probe.Session) {
 	case probe.SessionLogout:
 		kind = record.KindLogout
 	}
+
 	if kind != record.KindRefused {
 		e.sessions.End(s.ID, s.Connection)
 	}
+
 	e.records.Session(&record.Session{
 		ID: s.ID, Kind: kind, Connection: s.Connection, Client: s.Client,
 		User: s.User, Database: s.Database, Code: code, At: s.At,
@@ -277,6 +309,7 @@ func (h *eventHealth) keepReading(ctx context.Context, read func(context.Context
 		if time.Since(began) > maxBackoff {
 			rest = initialBackoff
 		}
+
 		h.setError(err)
 		h.log.Error("cannot read statement events", "component", "statements", "err", err, "duration", rest)
 		select {

@@ -29,6 +29,7 @@ func TestAnAbandonedStatementIsCountedAndRecordedAsSlow(t *testing.T) {
 		got := <-s.C
 		require.Equal(t, []string{record.KindSlow, want}, []string{got.Kind, got.Code})
 	}
+
 	all, err := e.digests.Tick()
 	require.NoError(t, err)
 	require.Equal(t, uint64(2), all["a"][0].Abandoned)
@@ -51,7 +52,8 @@ func TestRunningStatementsAreTheOldestWithTheirText(t *testing.T) {
 }
 
 func TestOnlyAWholeTextIsReadPastAnEscapedQuote(t *testing.T) {
-	e, d := auditing(t), dialectOf(state.MySQL)
+	e := auditing(t)
+	d := dialectOf(state.MySQL)
 	require.NoError(t, e.digests.Watch([]digest.Server{{ID: "a", Lexer: d, WholeLexer: d.complete(), Top: 1}}))
 	text := []byte(`select a from t where b = 'rock \' roll' and c = 1`)
 	e.Text(&probe.Text{ID: "a", Hash: 1, Text: text})
@@ -61,12 +63,16 @@ func TestOnlyAWholeTextIsReadPastAnEscapedQuote(t *testing.T) {
 }
 
 func TestExemplarsAreTheLatestValidTracesOfSlowAndFailedStatements(t *testing.T) {
-	const trace, span = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
+	const (
+		trace = "0af7651916cd43dd8448eb211c80319c"
+		span  = "b7ad6b7169203331"
+	)
 	e := auditing(t)
 	r := probe.Record{ID: "a", Operation: "select", Slow: true, Traceparent: "00-" + trace + "-" + span + "-01"}
 	for r.Duration = range 3 * maxExemplars {
 		e.Record(&r)
 	}
+
 	e.Record(&probe.Record{ID: "a", Operation: "select", Slow: true, Traceparent: "hunter2"})
 	e.Record(&probe.Record{ID: "a", Operation: "select", Audited: true, Traceparent: r.Traceparent})
 	e.Record(&probe.Record{ID: "a", Operation: "select", Error: true, Failed: true, Traceparent: r.Traceparent})

@@ -33,11 +33,14 @@ func (x *exemplars) add(r *probe.Record) {
 	if ids == nil {
 		return
 	}
+
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.latest == nil {
-		x.latest, x.added = map[histogramKey][]state.Exemplar{}, map[string]bool{}
+		x.latest = map[histogramKey][]state.Exemplar{}
+		x.added = map[string]bool{}
 	}
+
 	x.added[r.ID] = true
 	key := histogramKey{r.ID, r.Operation, r.Error}
 	kept := x.latest[key]

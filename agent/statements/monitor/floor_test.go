@@ -12,7 +12,8 @@ func TestAuditFloor(t *testing.T) {
 	node := state.StatementsPolicy{Audit: state.AuditDDL, NoText: true, TLSText: true, Top: 100}
 	policy := state.StatementsPolicy{Set: true, Audit: state.AuditWrite, DigestsOff: true, FoldNumberedTables: true, Top: 5}
 	raised := state.StatementsPolicy{Set: true, Audit: state.AuditDDL | state.AuditWrite, NoText: true, TLSText: true, Top: 5}
-	texts, hidden := state.StatementsPolicy{Set: true, Audit: state.AuditDDL}, state.StatementsPolicy{Set: true, NoText: true}
+	texts := state.StatementsPolicy{Set: true, Audit: state.AuditDDL}
+	hidden := state.StatementsPolicy{Set: true, NoText: true}
 	keep := func(p state.StatementsPolicy) state.StatementsPolicy {
 		p.KeepAgentAudit = true
 		return p

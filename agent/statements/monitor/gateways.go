@@ -39,19 +39,23 @@ func withoutGateways(w probe.Watched, in *state.Instance, all []state.Instance) 
 // sent that policy's settings, the agent knows them only for a sidecar.
 func hideGatewayTexts(p state.StatementsPolicy, in *state.Instance, all []state.Instance) state.StatementsPolicy {
 	if t := in.GatewayTexts; t != nil {
-		p.NoText, p.DigestsOff = p.NoText || t.NoText, p.DigestsOff || t.DigestsOff
+		p.NoText = p.NoText || t.NoText
+		p.DigestsOff = p.DigestsOff || t.DigestsOff
 		return p
 	}
 	if !in.MonitoredOnly() || in.Pod == "" && !strings.Contains(in.Cgroup.Path, "kubepods") {
 		return p
 	}
+
 	hidden := state.StatementsPolicy{NoText: true}
 	for i := range all {
 		if db := &all[i]; db.Declared != nil && db.Namespace == in.Namespace && db.Pod == in.Pod {
 			hidden = db.Declared.Statements
 		}
 	}
-	p.NoText, p.DigestsOff = p.NoText || hidden.NoText, p.DigestsOff || hidden.DigestsOff
+
+	p.NoText = p.NoText || hidden.NoText
+	p.DigestsOff = p.DigestsOff || hidden.DigestsOff
 	p.TLSTextByDefault = p.TLSTextByDefault && (!hidden.Set || hidden.TLSTextByDefault)
 	return p
 }

@@ -44,6 +44,7 @@ func TestAGatewayFollowsItsDatabase(t *testing.T) {
 	require.False(t, mo.policyOf(in).NoText, "it needs no policy of its own")
 	in.Declared = &state.Declared{Statements: state.StatementsPolicy{Set: true, NoText: true}}
 	require.True(t, mo.policyOf(in).NoText, "its policy can hide more")
-	in.Declared.Statements.NoText, in.GatewayTexts.NoText = false, true
+	in.Declared.Statements.NoText = false
+	in.GatewayTexts.NoText = true
 	require.True(t, mo.policyOf(in).NoText, "its policy cannot show more")
 }

@@ -34,12 +34,14 @@ func (mo *Monitor) HandOver() error {
 	if mo.probe.timer == nil {
 		return nil
 	}
+
 	type numbered struct {
 		id     string
 		number uint32
 		key    uint64
 	}
-	next, names := handover{Boot: mo.host.BootID(), Digests: map[string][]digest.Kept{}, Sessions: mo.keepSessions()}, map[numbered]uint64{}
+	next := handover{Boot: mo.host.BootID(), Digests: map[string][]digest.Kept{}, Sessions: mo.keepSessions()}
+	names := map[numbered]uint64{}
 	next.Addresses = mo.addresses
 	next.Relations = mo.records.rules.knownRelations()
 	var err error
@@ -58,6 +60,7 @@ func (mo *Monitor) HandOver() error {
 	if err != nil || len(next.Prepared.Connections)+len(next.Sessions)+len(next.Relations) == 0 {
 		return err
 	}
+
 	b, err := next.encode(maxHandover)
 	if err != nil {
 		return fmt.Errorf("encode connection state: %w", err)
@@ -74,6 +77,7 @@ func (mo *Monitor) TakeOver() error {
 	if err := errors.Join(err, os.Remove(mo.handoverPath())); err != nil {
 		return fmt.Errorf("restore connection state: %w", err)
 	}
+
 	var last handover
 	if err := json.Unmarshal(b, &last); err != nil {
 		return fmt.Errorf("read %s: %w", mo.handoverPath(), err)
@@ -81,11 +85,15 @@ func (mo *Monitor) TakeOver() error {
 	if mo.probe.timer == nil || last.Boot != mo.host.BootID() {
 		return nil
 	}
-	mo.sessions, mo.addresses, mo.tookOver = last.Sessions, last.Addresses, time.Now()
+
+	mo.sessions = last.Sessions
+	mo.addresses = last.Addresses
+	mo.tookOver = time.Now()
 	mo.relations = last.Relations
 	if err := mo.probe.timer.TakeOver(last.Prepared); err != nil {
 		return err
 	}
+
 	mo.inherited = last.Digests
 	return nil
 }
@@ -150,6 +158,7 @@ func (mo *Monitor) keepSessions() map[string][]record.Kept {
 	if time.Since(mo.tookOver) < discoveryGrace {
 		maps.Copy(all, mo.sessions)
 	}
+
 	for i := range mo.instances {
 		in := &mo.instances[i]
 		if kept := mo.records.Recorder().Keep(in.ID, mo.socketsOf(in, nil)); len(kept) > 0 {
@@ -176,13 +185,16 @@ func (mo *Monitor) socketsOf(in *state.Instance, wanted []record.Kept) map[netip
 	for i := range wanted {
 		clients[i] = wanted[i].Client
 	}
+
 	sockets, addresses, err := usage.SocketsOf(mo.host.ProcRoot(), in, clients, mo.addresses[in.ID])
 	if mo.addresses == nil {
 		mo.addresses = map[string][]netip.AddrPort{}
 	}
+
 	mo.addresses[in.ID] = addresses
 	if err != nil {
-		mo.log.Warn("users of open connections will be unknown after an agent restart", "component", "records", "instance", in.ID, "err", err)
+		mo.log.Warn("users of open connections will be unknown after an agent restart", "component", "records", "instance", in.ID,
+			"err", err)
 	}
 	return sockets
 }

@@ -42,7 +42,10 @@ func TestHandoverIsReadOnce(t *testing.T) {
 
 func TestALargeHandoverGoesWithoutTexts(t *testing.T) {
 	h := handover{
-		Boot: "now", Prepared: probe.Handover{Connections: []probe.PreparedConnection{{Name: 1, Statements: []probe.PreparedStatement{{Statement: 2, Text: 3}}}}},
+		Boot: "now",
+		Prepared: probe.Handover{
+			Connections: []probe.PreparedConnection{{Name: 1, Statements: []probe.PreparedStatement{{Statement: 2, Text: 3}}}},
+		},
 		Digests: map[string][]digest.Kept{"a": {{Key: 3, Text: strings.Repeat("select ", 100)}}},
 	}
 	b, err := h.encode(1000)
@@ -76,10 +79,13 @@ func TestHandoverKeepsConnectionUsers(t *testing.T) {
 	require.NoError(t, err)
 	defer server.Close()
 	from := client.LocalAddr().(*net.TCPAddr).AddrPort()
-	instances := []state.Instance{{ID: "a", MainPID: os.Getpid(), HostNetwork: true, Ports: []uint16{l.Addr().(*net.TCPAddr).AddrPort().Port()}}}
+	instances := []state.Instance{
+		{ID: "a", MainPID: os.Getpid(), HostNetwork: true, Ports: []uint16{l.Addr().(*net.TCPAddr).AddrPort().Port()}},
+	}
 	next := func(left map[string][]record.Kept) *Monitor {
 		a := newMonitor(t)
-		a.sessions, a.tookOver = left, time.Now()
+		a.sessions = left
+		a.tookOver = time.Now()
 		a.records.recorder.Watch(map[string]record.Origin{"a": {}})
 		return a
 	}

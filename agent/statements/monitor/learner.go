@@ -62,6 +62,7 @@ func (l *learner) learn(ask activeprobe.TextSource) (err error) {
 	if began.Before(l.due) {
 		return nil
 	}
+
 	// Connections are listed first, so that an answer cannot be about an earlier one with the same address.
 	clients := l.timer.Clients(l.id)
 	var found int
@@ -73,6 +74,7 @@ func (l *learner) learn(ask activeprobe.TextSource) (err error) {
 	if found > 0 {
 		l.pause = 0
 	}
+
 	if l.position == 0 {
 		l.pause = min(max(minLearnPause, l.pause+l.pause/2), maxLearnPause)
 		l.due = began.Add(l.pause)
@@ -111,18 +113,22 @@ func (l *learner) watchBackends(clients []probe.Client, ask activeprobe.TextSour
 	for _, c := range clients[:min(len(clients), watchedBackends)] {
 		backends[backendPID(l.procRoot, c.Thread)] = c
 	}
+
 	delete(backends, 0)
 	type named struct{ pid, statement uint64 }
-	answered, questions := map[named]bool{}, 0
+	answered := map[named]bool{}
+	questions := 0
 	for end := time.Now().Add(learnRound); len(backends) > 0; time.Sleep(learnPoll) {
 		for pid, c := range backends {
 			if questions == maxQuestions || time.Now().After(end) {
 				return found, nil
 			}
+
 			before, ok := l.timer.LastUnresolved(c)
 			if !ok || answered[named{pid, before.Statement}] {
 				continue
 			}
+
 			questions++
 			texts, err := ask(pid)
 			if err != nil {
@@ -131,6 +137,7 @@ func (l *learner) watchBackends(clients []probe.Client, ask activeprobe.TextSour
 			if after, ok := l.timer.LastUnresolved(c); !ok || after != before {
 				continue
 			}
+
 			answered[named{pid, before.Statement}] = true
 			if len(texts) == 1 && l.add(c, before.Statement, texts[0]) {
 				found++
@@ -153,12 +160,14 @@ func (l *learner) listPrepared(clients []probe.Client, ask activeprobe.TextSourc
 	if len(statements) == 0 {
 		return 0, err
 	}
+
 	sessions := map[sessionKey][]probe.Client{}
 	for _, c := range clients {
 		for _, key := range []sessionKey{{address: c.Address}, {thread: backendPID(l.procRoot, c.Thread)}} {
 			sessions[key] = append(sessions[key], c)
 		}
 	}
+
 	delete(sessions, sessionKey{})
 	for _, s := range statements {
 		key := sessionKey{thread: s.Thread}

@@ -35,7 +35,8 @@ func TestStatementsOfABusyPoolAreLearnedWithTheirOwnTexts(t *testing.T) {
 		require.NoError(t, err)
 	}
 
-	mo, prober := newMonitor(t), activeprobe.New(superuser{}, activeprobe.Dialer("/proc"))
+	mo := newMonitor(t)
+	prober := activeprobe.New(superuser{}, activeprobe.Dialer("/proc"))
 	mo.probe.Open(t.Context(), cmp.Or(os.Getenv("MOORING_TEST_MODES"), "auto"))
 	require.NotNil(t, mo.probe.timer, mo.probe.status.Detail)
 	var background sync.WaitGroup

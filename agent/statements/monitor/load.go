@@ -52,8 +52,10 @@ type account struct {
 }
 
 func (a *account) read(sum time.Duration, split state.TimeSplit) {
-	a.due, a.classes = max(0, sum-a.sum), split.Since(a.split)
-	a.sum, a.split = sum, split
+	a.due = max(0, sum-a.sum)
+	a.classes = split.Since(a.split)
+	a.sum = sum
+	a.split = split
 }
 
 // deduct keeps time that was counted while a request ran from being counted again.
@@ -97,16 +99,20 @@ func (m *loadMeter) update(now time.Time, operations []state.Operation, s *state
 		if r.seen.IsZero() {
 			absent = r.resume(now, absent)
 		}
+
 		passed := max(0, now.Sub(r.start)-r.counted)
 		queued := min(passed, max(0, r.queued-r.counted))
 		added := r.waits.Scaled(passed - queued)
 		added.Queued = queued
-		r.counted, r.classes, r.seen = r.counted+passed, r.classes.Plus(added), now
+		r.counted = r.counted + passed
+		r.classes = r.classes.Plus(added)
+		r.seen = now
 		m.total.load = m.total.load.Plus(added)
 		if a := cmp.Or(m.digests[r.digest], m.digests[state.DigestOther]); a != nil {
 			a.load = a.load.Plus(added)
 		}
 	}
+
 	m.requests = append(running, absent...)
 	s.Load = m.total.flush()
 	for i := range s.Digests {
@@ -145,9 +151,11 @@ func (m *loadMeter) read(operations []state.Operation, s *state.Statements) (end
 			}
 		}
 	}
+
 	for i, n := range long {
 		ended[i] = n - min(n, m.long[i])
 	}
+
 	m.total.read(statementTime(operations), s.Time)
 	digests := make(map[string]*account, len(s.Digests))
 	for _, d := range s.Digests {
@@ -158,7 +166,9 @@ func (m *loadMeter) read(operations []state.Operation, s *state.Statements) (end
 		a.read(d.Duration.Sum, d.Time)
 		digests[d.ID] = a
 	}
-	m.long, m.digests = long, digests
+
+	m.long = long
+	m.digests = digests
 	return ended
 }
 
@@ -170,12 +180,16 @@ func match(running, known []request) (absent []request) {
 	for len(running) > 0 && len(known) > 0 {
 		switch r, k := &running[0], known[0]; {
 		case r.hash == k.hash && r.start.Sub(k.start).Abs() <= startTolerance:
-			r.counted, r.classes, r.seen = k.counted, k.classes, k.seen
-			running, known = running[1:], known[1:]
+			r.counted = k.counted
+			r.classes = k.classes
+			r.seen = k.seen
+			running = running[1:]
+			known = known[1:]
 		case order(*r, k) < 0:
 			running = running[1:]
 		default:
-			absent, known = append(absent, k), known[1:]
+			absent = append(absent, k)
+			known = known[1:]
 		}
 	}
 	return append(absent, known...)
@@ -192,7 +206,8 @@ func (r *request) resume(now time.Time, absent []request) []request {
 	if i < 0 {
 		return absent
 	}
-	r.counted, r.classes = absent[i].counted, absent[i].classes
+	r.counted = absent[i].counted
+	r.classes = absent[i].classes
 	return slices.Delete(absent, i, i+1)
 }
 
@@ -202,6 +217,7 @@ func (m *loadMeter) settle(now time.Time, absent []request, ended [longBuckets]u
 	for _, r := range m.late {
 		m.deductFromDigest(r, digests)
 	}
+
 	m.late = nil
 	slices.SortFunc(absent, func(a, b request) int { return cmp.Or(b.seen.Compare(a.seen), cmp.Compare(b.counted, a.counted)) })
 	for _, r := range absent {

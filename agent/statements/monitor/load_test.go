@@ -22,7 +22,9 @@ type loadRig struct {
 func newLoadRig() *loadRig {
 	return &loadRig{
 		operation: state.Operation{Native: map[int]uint64{}},
-		s:         state.Statements{Digests: []state.Digest{{ID: "a", Since: instant(0)}, {ID: "b", Since: instant(0)}, {ID: state.DigestOther}}},
+		s: state.Statements{
+			Digests: []state.Digest{{ID: "a", Since: instant(0)}, {ID: "b", Since: instant(0)}, {ID: state.DigestOther}},
+		},
 	}
 }
 
@@ -45,7 +47,8 @@ func (r *loadRig) tick(running ...request) float64 {
 }
 
 func TestLoadCountsWaitingStatementsOnce(t *testing.T) {
-	r, waiter := newLoadRig(), request{start: instant(0), digest: "a"}
+	r := newLoadRig()
+	waiter := request{start: instant(0), digest: "a"}
 	for range 55 {
 		require.InDelta(t, 3, r.tick(waiter, waiter, request{start: instant(0), digest: "a", waits: state.TimeSplit{Client: 1}}), 1e-6)
 	}
@@ -120,6 +123,7 @@ func TestLoadAddsUpToTheFinishedTime(t *testing.T) {
 			}
 			require.GreaterOrEqual(t, r.tick(running...), 0.0)
 		}
+
 		require.Equal(t, r.operation.Sum, r.s.Load.Total())
 		for _, d := range r.s.Digests {
 			require.Equal(t, d.Duration.Sum, d.Load.Total(), d.ID)
@@ -136,6 +140,7 @@ func TestLoadCountsAStatementOnceThatIsInvisibleWhileItReplies(t *testing.T) {
 			require.Zero(t, r.tick())
 		}
 	}
+
 	r.finish(0, 200)
 	r.tick()
 	require.Equal(t, 200*time.Second, r.s.Load.Total())

@@ -29,17 +29,21 @@ func (t *lossTracker) update(id string, lost map[string]uint64, now time.Time) (
 		if !t.gap.Ongoing {
 			t.gap = record.Gap{ID: id, Reason: record.GapLost, Since: cmp.Or(t.ticked, now), Ongoing: true}
 		}
-		t.gap.Until, report = now, true
+		t.gap.Until = now
+		report = true
 	} else if now.Sub(t.gap.Until) >= lossQuiet {
 		t.gap.Ongoing = false
 	}
-	t.lost, t.ticked = lost, now
+
+	t.lost = lost
+	t.ticked = now
 	return t.gap, report
 }
 
 // recordLosses records audit gaps, and forgets the users that a lost login may have replaced.
 func (mo *Monitor) recordLosses(instances []state.InstanceStatus, now time.Time) {
-	kept, sessions := make(map[string]lossTracker, len(instances)), map[string]bool{}
+	kept := make(map[string]lossTracker, len(instances))
+	sessions := map[string]bool{}
 	for i := range instances {
 		in := &instances[i]
 		t := mo.losses[in.ID]

@@ -22,11 +22,13 @@ func (mo *Monitor) Report(next *state.Snapshot) error {
 	if mo.probe.timer == nil {
 		return errors.New("statement probe is off: " + mo.probe.status.Detail)
 	}
+
 	now := time.Now()
 	moved, err := mo.probe.timer.Poll()
 	if err != nil {
 		return err
 	}
+
 	var errs []error
 	changed := len(moved) > 0
 	for i := range next.Instances {
@@ -35,6 +37,7 @@ func (mo *Monitor) Report(next *state.Snapshot) error {
 			delete(mo.counters, in.ID)
 			continue
 		}
+
 		c := mo.counters[in.ID]
 		if c == nil {
 			c = &counters{codes: map[string]time.Time{}}
@@ -46,16 +49,21 @@ func (mo *Monitor) Report(next *state.Snapshot) error {
 		}
 		changed = changed || c.newDigests
 	}
+
 	nodeDue := mo.Lanes.Node() != snapshot.OnlyTotals || now.Sub(mo.health.read) >= healthInterval
 	if nodeDue || changed {
 		errs = append(errs, mo.readSharedTables(moved))
 	}
+
 	for i := range next.Instances {
 		in := &next.Instances[i]
 		if c := mo.counters[in.ID]; c != nil && !c.detailed.IsZero() {
-			in.Operations, in.Statements, in.Deferred = c.operations, new(c.statements), in.Deferred || c.outdated
+			in.Operations = c.operations
+			in.Statements = new(c.statements)
+			in.Deferred = in.Deferred || c.outdated
 		}
 	}
+
 	errs = append(errs, mo.reportRunning(next), mo.reportOutcomes(next, now), mo.reportTLS(next))
 	mo.recordLosses(next.Instances, time.Now())
 	if nodeDue || len(mo.health.RunTime) > 0 {
@@ -81,7 +89,10 @@ func (mo *Monitor) reportHealth(next *state.Snapshot) error {
 	if h.err == nil {
 		next.Capabilities = append(next.Capabilities, capacityCheck(mo.probe.capacity, h.Maps))
 	}
-	next.Probe.Events, next.Probe.RunTime, next.Probe.Lost = h.Events, maps.Clone(h.RunTime), h.lost
+
+	next.Probe.Events = h.Events
+	next.Probe.RunTime = maps.Clone(h.RunTime)
+	next.Probe.Lost = h.lost
 	next.Probe.Maps = make(map[string]state.MapFill, len(h.Maps))
 	for name, fill := range h.Maps {
 		next.Probe.Maps[name] = state.MapFill{Entries: fill.Entries, Capacity: fill.Capacity}
@@ -101,6 +112,7 @@ func (mo *Monitor) readSharedTables(moved map[string]bool) error {
 			c.statements.Templates = mo.probe.digests.Templates(id, transactionsOf(templates[id]))
 		}
 	}
+
 	var lostErr error
 	mo.health.lost, lostErr = mo.probe.timer.Lost()
 	return errors.Join(codesErr, templatesErr, lostErr)
@@ -121,7 +133,8 @@ func errorCounts(shown map[string]time.Time, codes []probe.ErrorCount) []state.E
 	for _, c := range codes {
 		since, ok := shown[c.Code]
 		if !ok && c.Code != "" && len(shown) < maxErrorCodes {
-			since, ok = time.Now(), true
+			since = time.Now()
+			ok = true
 			shown[c.Code] = since
 		}
 		if ok {
@@ -130,6 +143,7 @@ func errorCounts(shown map[string]time.Time, codes []probe.ErrorCount) []state.E
 			other.Count += c.Count
 		}
 	}
+
 	if other.Count > 0 {
 		out = append(out, other)
 	}

@@ -88,6 +88,7 @@ func (mo *Monitor) Watch(instances []state.Instance) error {
 	if mo.probe.timer == nil {
 		return nil
 	}
+
 	mo.forgetTLS(instances)
 	mo.watchAccess(instances)
 	var w []probe.Watched
@@ -97,6 +98,7 @@ func (mo *Monitor) Watch(instances []state.Instance) error {
 		}
 		w = append(w, withoutGateways(watched(in, mo.probePolicyOf(in)), in, instances))
 	}
+
 	w = mo.dropConflicting(w)
 	// Update the digest table before the kernel, so that no event arrives for an unknown server.
 	if err := mo.watchDigests(instances); err != nil {
@@ -108,6 +110,7 @@ func (mo *Monitor) Watch(instances []state.Instance) error {
 			mo.log.Warn("the time that statements sleep is unattributed", "component", "statements", "err", err)
 		}
 	}
+
 	if err := mo.probe.timer.Set(w); err != nil {
 		return fmt.Errorf("set watched servers: %w", err)
 	}
@@ -124,6 +127,7 @@ func (mo *Monitor) watchDigests(instances []state.Instance) error {
 		if protocolOf(in.Engine) == 0 || mo.untimed[in.ID] {
 			continue
 		}
+
 		p := mo.probePolicyOf(in)
 		servers = append(servers, digest.Server{
 			ID: in.ID, Lexer: dialectOf(in.Engine), WholeLexer: dialectOf(in.Engine).complete(),
@@ -137,6 +141,7 @@ func (mo *Monitor) watchDigests(instances []state.Instance) error {
 		}
 		recorded[in.ID] = recordedKinds(mo.policyOf(in), mo.sessionsPolicyOf(in))
 	}
+
 	mo.classes.watch(recorded, time.Now())
 	mo.records.Recorder().Watch(origins)
 	mo.records.exemplars.retain(instances)
@@ -145,6 +150,7 @@ func (mo *Monitor) watchDigests(instances []state.Instance) error {
 	if err := mo.probe.digests.Watch(servers); err != nil {
 		return err
 	}
+
 	mo.resumeDigests(servers)
 	mo.resumeSessions(instances)
 	return nil
@@ -180,6 +186,7 @@ func byPriority(instances []state.Instance) []*state.Instance {
 	for i := range instances {
 		all = append(all, &instances[i])
 	}
+
 	slices.SortStableFunc(all, func(x, y *state.Instance) int {
 		return cmp.Or(cmp.Compare(claim(x), claim(y)), cmp.Compare(x.MainStarted, y.MainStarted))
 	})
@@ -189,16 +196,20 @@ func byPriority(instances []state.Instance) []*state.Instance {
 // dropConflicting drops the servers that the probe cannot time together with those earlier in the list.
 func (mo *Monitor) dropConflicting(w []probe.Watched) []probe.Watched {
 	timed, refused := probe.Together(w)
-	mo.untimed, mo.untimedNote = map[string]bool{}, nil
+	mo.untimed = map[string]bool{}
+	mo.untimedNote = nil
 	if len(refused) == 0 {
 		return timed
 	}
+
 	for _, server := range w {
 		mo.untimed[server.ID] = true
 	}
+
 	for _, server := range timed {
 		delete(mo.untimed, server.ID)
 	}
+
 	mo.untimedNote = []string{fmt.Sprintf("statements of %d instances are not timed; first error: %v", len(refused), refused[0])}
 	return timed
 }
@@ -228,6 +239,7 @@ func watched(in *state.Instance, p state.StatementsPolicy) probe.Watched {
 	if rulesOf(p) != "" {
 		w.Audit |= probe.AuditMarked
 	}
+
 	w.Greets = w.Protocol == probe.ProtocolMySQL && len(w.Ports) > 1
 	if in.Cgroup.Version == 2 && in.Cgroup.Shared == "" {
 		w.CgroupID = in.Cgroup.ID
@@ -239,8 +251,12 @@ func watched(in *state.Instance, p state.StatementsPolicy) probe.Watched {
 func auditClass(a state.Audit) probe.AuditClass {
 	var c probe.AuditClass
 	for from, to := range map[state.Audit]probe.AuditClass{
-		state.AuditRead: probe.AuditRead, state.AuditWrite: probe.AuditWrite, state.AuditDDL: probe.AuditDDL, state.AuditAll: probe.AuditAll,
-		state.AuditSession: probe.AuditSession, digest.HoldsRuleTable: probe.AuditMarked,
+		state.AuditRead:       probe.AuditRead,
+		state.AuditWrite:      probe.AuditWrite,
+		state.AuditDDL:        probe.AuditDDL,
+		state.AuditAll:        probe.AuditAll,
+		state.AuditSession:    probe.AuditSession,
+		digest.HoldsRuleTable: probe.AuditMarked,
 	} {
 		if a&from != 0 {
 			c |= to
@@ -254,7 +270,8 @@ func (mo *Monitor) checkAudit(instances []state.InstanceStatus) {
 	wanted := slices.IndexFunc(instances, func(in state.InstanceStatus) bool { return mo.policyOf(&in.Instance).Audit != 0 })
 	unkept := mo.records.sink == nil && wanted >= 0
 	if unkept && !mo.unrecorded {
-		mo.log.Warn("auditing is enabled but records are not stored; start the agent with --records", "component", "records", "instance", instances[wanted].ID)
+		mo.log.Warn("auditing is enabled but records are not stored; start the agent with --records", "component", "records", "instance",
+			instances[wanted].ID)
 	}
 	mo.unrecorded = unkept
 }

@@ -55,7 +55,8 @@ func TestDeclaredServersAreTimedWhoeverElseListens(t *testing.T) {
 	timed := c.dropConflicting(list)
 	require.Equal(t, []probe.Watched{{ID: "d", Protocol: probe.ProtocolRedis, PIDs: []int{42}}}, timed)
 	require.Equal(t, map[string]bool{"a": true, "b": true, "c": true}, c.untimed)
-	require.Equal(t, []string{`statements of 3 instances are not timed; first error: servers "d" and "c" have the same process 42`}, c.untimedNote)
+	require.Equal(t, []string{`statements of 3 instances are not timed; first error: servers "d" and "c" have the same process 42`},
+		c.untimedNote)
 	require.Equal(t, "b", list[2].ID, "who has run for longer")
 
 	c.dropConflicting(timed)
@@ -85,7 +86,8 @@ func TestAnErrorCodeKeepsTheTimeAtWhichItWasMet(t *testing.T) {
 }
 
 func newMonitor(t *testing.T) *Monitor {
-	log, probe := slog.New(slog.DiscardHandler), NewProbe()
+	log := slog.New(slog.DiscardHandler)
+	probe := NewProbe()
 	h := host.New(host.Config{ProcRoot: "/proc", StateDir: t.TempDir(), BootID: "now"})
 	defaults := state.StatementsPolicy{Set: true, Top: digest.DefaultTop, Slow: 100 * time.Millisecond}
 	return NewMonitor(h, probe, NewRecords(probe, "n1", nil, "", log), defaults, log)

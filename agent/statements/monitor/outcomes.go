@@ -21,7 +21,8 @@ const (
 func (pr *Probe) followConnections() state.Capability {
 	c := state.Capability{Name: "connection-outcomes", OK: true, Detail: "attached and verified"}
 	if err := pr.timer.FollowConnections(); err != nil {
-		c.OK, c.Detail = false, "connections that fail outside a statement are not counted: "+units.OneLine(err)
+		c.OK = false
+		c.Detail = "connections that fail outside a statement are not counted: " + units.OneLine(err)
 	}
 	return c
 }
@@ -43,7 +44,8 @@ func (w *endedWindow) add(now time.Time, ended []state.ClientOutcome) state.Rece
 	changed := len(ended) > 0
 	if n := len(w.periods); n == 0 || now.Sub(w.periods[n-1].start) >= endedStep {
 		w.periods = slices.DeleteFunc(w.periods, func(p endedPeriod) bool { return now.Sub(p.start) >= endedSteps*endedStep })
-		w.periods, changed = append(w.periods, endedPeriod{start: now}), true
+		w.periods = append(w.periods, endedPeriod{start: now})
+		changed = true
 	}
 	if changed {
 		last := &w.periods[len(w.periods)-1]
@@ -67,19 +69,23 @@ func (mo *Monitor) reportOutcomes(next *state.Snapshot, now time.Time) error {
 		if !ok || in.Statements == nil {
 			continue
 		}
+
 		s := in.Statements
-		s.Traffic.AuditedBytes, s.Traffic.UnaccountedBytes = o.AuditedBytes, o.UnaccountedBytes
+		s.Traffic.AuditedBytes = o.AuditedBytes
+		s.Traffic.UnaccountedBytes = o.UnaccountedBytes
 		outcomes[i] = state.Outcomes{Accepted: o.Accepted, Unaccounted: o.Unaccounted}
 		s.Outcomes = &outcomes[i]
 		for _, e := range o.Ended {
 			s.Outcomes.Ended = append(s.Outcomes.Ended, state.OutcomeCount{Outcome: outcomeOf(e.Outcome), Count: e.Count})
 		}
+
 		var ended []state.ClientOutcome
 		for _, c := range o.Clients {
 			ended = append(ended, state.ClientOutcome{
 				Client: c.Client.String(), Outcome: outcomeOf(c.Outcome), Code: c.Code, Count: c.Count,
 			})
 		}
+
 		in.Sessions.Ended = state.TopOutcomes(maxClientOutcomes, ended)
 		in.Sessions.RecentlyEnded = mo.counters[in.ID].ended.add(now, in.Sessions.Ended)
 	}

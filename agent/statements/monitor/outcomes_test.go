@@ -28,8 +28,10 @@ func TestManyClientsHideNoFailureAndLoseNoCount(t *testing.T) {
 	failure := state.ClientOutcome{Client: "10.0.0.7", Outcome: state.Outcome{Result: state.ResultDropped}, Count: 1}
 	var all []state.ClientOutcome
 	for i := range scanners {
-		all = append(all, state.ClientOutcome{Client: fmt.Sprint("10.1.0.", i), Outcome: state.Outcome{Result: state.ResultUnused}, Count: 5})
+		all = append(all,
+			state.ClientOutcome{Client: fmt.Sprint("10.1.0.", i), Outcome: state.Outcome{Result: state.ResultUnused}, Count: 5})
 	}
+
 	clients := new(endedWindow).add(time.Now(), append(all, failure)).Clients
 	require.Len(t, clients, maxClientOutcomes+1)
 	require.Equal(t, failure, clients[0])

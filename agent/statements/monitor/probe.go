@@ -88,6 +88,7 @@ func (pr *Probe) Open(ctx context.Context, mode string) []state.Capability {
 	case "fentry", "tracepoint":
 		modes = []probe.Mode{probe.Mode(mode)}
 	}
+
 	var caps []state.Capability
 	var tried []error
 	for _, m := range modes {
@@ -95,6 +96,7 @@ func (pr *Probe) Open(ctx context.Context, mode string) []state.Capability {
 		if pr.timer != nil {
 			break // a better mode is already attached
 		}
+
 		s, err := openVerified(ctx, m, pr.capacity)
 		if err != nil {
 			// The message has only the next step. A bug report needs the cause.
@@ -103,7 +105,9 @@ func (pr *Probe) Open(ctx context.Context, mode string) []state.Capability {
 			caps = append(caps, state.Capability{Name: name, Detail: units.OneLine(err)})
 			continue
 		}
-		pr.timer, pr.digests = s, digest.New(kernelDigests{s}, digest.WithCapacity(pr.capacity.Digests()))
+
+		pr.timer = s
+		pr.digests = digest.New(kernelDigests{s}, digest.WithCapacity(pr.capacity.Digests()))
 		detail := "attached and verified"
 		if s.UsesSystemCalls() {
 			detail += " in system call mode"
@@ -111,15 +115,18 @@ func (pr *Probe) Open(ctx context.Context, mode string) []state.Capability {
 		if err := s.WaitsUnseen(); err != nil {
 			detail += "; cannot detect slow clients of servers that use blocking sockets: " + units.OneLine(err)
 		}
+
 		if limits := s.TimeSplitLimits(); limits != "" {
 			detail += "; time split: " + limits
 		}
+
 		pr.status = state.Probe{Mode: string(m), Detail: detail}
 		if len(tried) > 0 {
 			pr.status.Detail += "; " + units.OneLine(errors.Join(tried...))
 		}
 		caps = append(caps, state.Capability{Name: name, OK: true, Detail: detail}, pr.followConnections())
 	}
+
 	if pr.timer == nil {
 		pr.status = state.Probe{Mode: "off", Detail: units.OneLine(errors.Join(tried...))}
 	}

@@ -93,9 +93,13 @@ func (re *Records) readEvents(ctx context.Context) {
 	if re.probe.timer == nil {
 		return
 	}
+
 	re.health.keepReading(ctx, func(ctx context.Context) error {
 		e := newEvents(re.probe.digests, re.recorder, &re.exemplars)
-		e.access, e.samples, e.rules, e.tags = re, &re.samples, re.matchRules, &re.tags
+		e.access = re
+		e.samples = &re.samples
+		e.rules = re.matchRules
+		e.tags = &re.tags
 		e.relations = re.addRelations
 		e.sessions.Backups = &re.probe.backups
 		return re.probe.timer.ReadEvents(ctx, e)
@@ -118,9 +122,12 @@ func (w *sinkWatch) update(s record.Stats, now time.Time) (began, ended bool) {
 	switch {
 	case lost > w.lost:
 		began = !w.failing
-		w.lost, w.last, w.failing = lost, now, true
+		w.lost = lost
+		w.last = now
+		w.failing = true
 	case w.failing && s.SinkErr == nil && now.Sub(w.last) >= sinkQuiet:
-		w.failing, ended = false, true
+		w.failing = false
+		ended = true
 	}
 	return began, ended
 }
@@ -132,10 +139,12 @@ func (re *Records) Report(next *state.Snapshot) {
 	began, ended := re.sinkWatch.update(s, time.Now())
 	switch {
 	case began:
-		re.log.Error("statement records are being dropped because writes fail or are too slow", "component", "records", "path", re.path, "err", s.SinkErr)
+		re.log.Error("statement records are being dropped because writes fail or are too slow", "component", "records", "path", re.path,
+			"err", s.SinkErr)
 	case ended:
 		re.log.Info("statement records are no longer being dropped", "component", "records", "path", re.path, "count", re.sinkWatch.lost)
 	}
+
 	if re.sink != nil {
 		run := state.Collector{Name: state.CollectorRecords}
 		if re.sinkWatch.failing {
@@ -146,9 +155,11 @@ func (re *Records) Report(next *state.Snapshot) {
 		}
 		next.Collectors = append(next.Collectors, run)
 	}
+
 	if re.probe.digests == nil {
 		return
 	}
+
 	t := re.probe.digests.Stats()
 	next.DigestTable = &state.DigestTable{
 		Numbers: t.Numbers, Shown: t.Shown, Texts: t.Texts, Records: t.Records, Overflowed: t.Overflowed, Evicted: t.Evicted,

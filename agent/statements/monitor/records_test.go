@@ -26,7 +26,8 @@ func TestLossesOfRecordsAreInTheSnapshot(t *testing.T) {
 	a.records.log = slog.New(slog.NewTextHandler(log, nil))
 	full := errors.New("no space left on device")
 	disk := &sink{err: full}
-	a.records.recorder, a.records.sink = record.New("n1", disk), disk
+	a.records.recorder = record.New("n1", disk)
+	a.records.sink = disk
 	a.records.recorder.Watch(map[string]record.Origin{"/db/orders": {}})
 	write := func() {
 		a.records.recorder.Statement(&record.Statement{ID: "/db/orders", Slow: true})
@@ -48,7 +49,8 @@ func TestLossesOfRecordsAreInTheSnapshot(t *testing.T) {
 
 	disk.err = nil
 	write()
-	require.Equal(t, "2 records could not be written since the agent started", errorOf(a.last, state.CollectorRecords), "it may fail again at once")
+	require.Equal(t, "2 records could not be written since the agent started", errorOf(a.last, state.CollectorRecords),
+		"it may fail again at once")
 	a.records.sinkWatch.last = a.records.sinkWatch.last.Add(-sinkQuiet)
 	a.report()
 	require.Empty(t, errorOf(a.last, state.CollectorRecords))
@@ -118,6 +120,7 @@ func TestAnEventThatFindsABugDoesNotEndTheAgent(t *testing.T) {
 	for range 3 {
 		e.Text(&probe.Text{ID: "/db/orders", Hash: 1, Text: []byte("select 'hunter2'")})
 	}
+
 	e.Session(&probe.Session{ID: "/db/orders", Event: probe.SessionLogin, Client: netip.MustParseAddrPort("10.0.0.1:1")})
 	a.report()
 	require.Equal(t, 1, strings.Count(log.String(), "internal error while processing"))
@@ -152,6 +155,7 @@ func TestReadingEventsGoesOnAfterItFailed(t *testing.T) {
 					time.Sleep(time.Hour)
 					return nil
 				}
+
 				<-ctx.Done()
 				return nil
 			})

@@ -68,6 +68,7 @@ func (b *ruleBook) watch(servers []digest.Server) {
 		if s.Rules == "" {
 			continue
 		}
+
 		x := b.instances[s.ID]
 		if x == nil {
 			x = &instanceRules{engine: engine}
@@ -76,9 +77,12 @@ func (b *ruleBook) watch(servers []digest.Server) {
 			x.setRules(s.Rules)
 			x.widen(learned[s.ID])
 		}
+
 		servers[i].Rules = x.widened
-		x.audit, next[s.ID] = s.Audit&^state.AuditSession, x
+		next[s.ID] = x
+		x.audit = s.Audit &^ state.AuditSession
 	}
+
 	b.instances = next
 	b.learned = learned
 }
@@ -158,7 +162,9 @@ func (x *instanceRules) widen(learned relationList) bool {
 
 func (x *instanceRules) setRules(encoded state.AuditRules) {
 	before := x.matches
-	x.encoded, x.rules, x.matches = encoded, encoded.List(), nil
+	x.encoded = encoded
+	x.rules = encoded.List()
+	x.matches = nil
 	x.catalog.read = time.Time{}
 	x.catalog.due = time.Time{}
 	for _, rule := range x.rules {
@@ -216,7 +222,9 @@ func (b *ruleBook) match(r *probe.Record, known digest.Known, who func() (s stat
 			continue
 		}
 
-		s.Digest, s.Text, s.Client = known.Digest, known.Text, activity.HostOf(s.Client)
+		s.Digest = known.Digest
+		s.Text = known.Text
+		s.Client = activity.HostOf(s.Client)
 		if r.Error {
 			s.State = "failed"
 		}
@@ -269,7 +277,9 @@ func (b *ruleBook) take(id string) (events []state.AccessEvent, totals []state.R
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if x := b.instances[id]; x != nil {
-		events, totals, x.events = x.events, slices.Clone(x.matches), nil
+		events = x.events
+		totals = slices.Clone(x.matches)
+		x.events = nil
 	}
 	return events, totals
 }

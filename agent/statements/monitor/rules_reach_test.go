@@ -75,7 +75,14 @@ func (k *keeping) overlap(operation string, texts ...string) []record.Record {
 
 	k.kept = nil
 	for i := range texts {
-		k.Record(&probe.Record{ID: "a", Hash: hash, Uncounted: true, Operation: operation, Connection: uint64(1 + i), Client: testClient(1 + i)})
+		k.Record(&probe.Record{
+			ID:         "a",
+			Hash:       hash,
+			Uncounted:  true,
+			Operation:  operation,
+			Connection: uint64(1 + i),
+			Client:     testClient(1 + i),
+		})
 	}
 	return k.kept
 }

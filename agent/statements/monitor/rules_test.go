@@ -67,7 +67,8 @@ func newKeepingOf(t *testing.T, engine state.Engine) *keeping {
 	}
 	k.re.KeepIn(k)
 	k.events = newEvents(digest.New(k), k.re.recorder, &exemplars{})
-	k.events.rules, k.events.tags = k.re.matchRules, &k.re.tags
+	k.events.rules = k.re.matchRules
+	k.events.tags = &k.re.tags
 	k.re.probe = &Probe{digests: k.digests}
 	k.events.relations = k.re.addRelations
 	k.records.Watch(map[string]record.Origin{"a": {}})
@@ -75,6 +76,7 @@ func newKeepingOf(t *testing.T, engine state.Engine) *keeping {
 	for i, user := range testUsers[1:] {
 		k.Session(&probe.Session{ID: "a", Event: probe.SessionLogin, Connection: uint64(1 + i), Client: testClient(1 + i), User: user})
 	}
+
 	k.watch()
 	return k
 }
@@ -125,7 +127,11 @@ func (k *keeping) finish(connection int, operation, text string) string {
 }
 
 func TestAuditRules(t *testing.T) {
-	const unknown, app, ann = 0, 1, 2
+	const (
+		unknown = 0
+		app     = 1
+		ann     = 2
+	)
 	k := newKeeping(t)
 	long := "select " + strings.Repeat("a_column, ", 100) + "(select pan from billing.cards), " + strings.Repeat("b_column, ", 100) + "1"
 	require.Empty(t, k.run(ann, "select", long))
@@ -175,6 +181,7 @@ func TestEachChangeIsKeptWithoutAnAudit(t *testing.T) {
 		require.Equal(t, "create user bob password ?", k.kept[0].Statement)
 		require.Empty(t, k.run(1, "admin", "lock table cards"))
 	}
+
 	k.Session(&probe.Session{ID: "a", Event: probe.SessionRefused, User: "mallory", Code: "28P01"})
 	require.Equal(t, []record.Record{{Kind: record.KindRefused, User: "mallory", Code: "28P01"}}, k.kept)
 	require.Empty(t, k.stream.C, "the output still follows the audit classes")
@@ -182,7 +189,8 @@ func TestEachChangeIsKeptWithoutAnAudit(t *testing.T) {
 
 func TestTagsAreBoundedAndBelongToTheirPolicy(t *testing.T) {
 	var table tagTable
-	route, now := probe.TagForm{Key: "route"}, time.Now()
+	route := probe.TagForm{Key: "route"}
+	now := time.Now()
 	watch := func() []probe.TagForm {
 		return table.watch([]*state.Instance{{ID: "a"}, {ID: "b"}}, func(in *state.Instance) (p state.StatementsPolicy) {
 			if in.ID == "a" {

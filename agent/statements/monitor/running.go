@@ -18,10 +18,17 @@ const (
 )
 
 func setOpen(s *state.Statements, o probe.Open) {
-	s.Connections, s.EncryptedConnections, s.RemotePlainConnections = o.Connections, o.Encrypted, o.RemotePlain
-	s.OpenTransactions, s.IdleTransactions, s.OldestTransaction = o.Transactions, o.IdleTransactions, o.OldestTransaction
-	s.InFlight, s.OldestInFlight, s.OldestAtWork = o.InFlight, o.OldestInFlight, o.OldestAtWork
-	s.Blocked, s.OldestBlocked = o.Blocked, o.OldestBlocked
+	s.Connections = o.Connections
+	s.EncryptedConnections = o.Encrypted
+	s.RemotePlainConnections = o.RemotePlain
+	s.OpenTransactions = o.Transactions
+	s.IdleTransactions = o.IdleTransactions
+	s.OldestTransaction = o.OldestTransaction
+	s.InFlight = o.InFlight
+	s.OldestInFlight = o.OldestInFlight
+	s.OldestAtWork = o.OldestAtWork
+	s.Blocked = o.Blocked
+	s.OldestBlocked = o.OldestBlocked
 }
 
 // reportRunning adds the running statements, the load and the sessions to the instances whose counters have been read.
@@ -33,6 +40,7 @@ func (mo *Monitor) reportRunning(next *state.Snapshot) error {
 		if in.Statements == nil {
 			continue
 		}
+
 		setOpen(in.Statements, sample.Open[in.ID])
 		var requests []request
 		for _, r := range sample.Running[in.ID] {
@@ -45,9 +53,11 @@ func (mo *Monitor) reportRunning(next *state.Snapshot) error {
 				})
 			}
 		}
+
 		mo.counters[in.ID].setLoad(now, in.Statements, requests)
 		in.Statements.Running = oldestRunning(mo.probe.digests, in.ID, sample.Running[in.ID])
 	}
+
 	mo.reportSessions(next, sample)
 	return err
 }

@@ -49,10 +49,13 @@ func (e events) sample(t *probe.Text, decoded []byte) {
 	if e.samples == nil || len(t.Text) == 0 || !e.samples.Enabled(t.ID) {
 		return
 	}
+
 	add := func(digest string, text []byte) {
 		evicted := e.samples.Add(t.ID, digest, time.Now(), func() sample.Sample {
-			x, who := sample.Of(d, text, t.Truncated), e.records.Identity(t.ID, t.Connection, t.Client)
-			x.Database, x.User = who.Database, who.User
+			x := sample.Of(d, text, t.Truncated)
+			who := e.records.Identity(t.ID, t.Connection, t.Client)
+			x.Database = who.Database
+			x.User = who.User
 			x.Prepared = t.Prepared
 			return x
 		})
@@ -64,11 +67,13 @@ func (e events) sample(t *probe.Text, decoded []byte) {
 	if decoded != nil {
 		text = decoded
 	}
+
 	parts := dialect(d).complete().Split(text)
 	if len(parts) == 0 || t.Truncated {
 		add(e.digests.Describe(t.ID, 0, t.Hash).Digest, text)
 		return
 	}
+
 	for _, part := range parts {
 		add(fmt.Sprintf("%016x", dialect(d).complete().Key(part)), part)
 	}

@@ -16,7 +16,8 @@ import (
 )
 
 func TestTextsAreSampledOnlyWhilePlansAreEnabledAndTextsShown(t *testing.T) {
-	e, planned := auditing(t), false
+	e := auditing(t)
+	planned := false
 	mo := &Monitor{records: &Records{}, Planned: func(string) bool { return planned }}
 	e.samples = mo.records.Samples()
 	server := digest.Server{ID: "a", Lexer: dialectOf(state.PostgreSQL), Top: 1}
@@ -25,12 +26,19 @@ func TestTextsAreSampledOnlyWhilePlansAreEnabledAndTextsShown(t *testing.T) {
 		mo.watchSamples(servers)
 		require.NoError(t, e.digests.Watch(servers))
 	}
-	client, hash := netip.MustParseAddrPort("10.0.0.1:1"), uint64(0)
+	client := netip.MustParseAddrPort("10.0.0.1:1")
+	hash := uint64(0)
 	e.Session(&probe.Session{ID: "a", Event: probe.SessionLogin, Connection: 1, Client: client, User: "app", Database: "shop"})
 	send := func(text string, prepared bool) {
 		hash++
 		e.Text(&probe.Text{
-			ID: "a", Protocol: probe.ProtocolPostgres, Hash: hash, Text: []byte(text + "\x00"), Connection: 1, Client: client, Prepared: prepared,
+			ID:         "a",
+			Protocol:   probe.ProtocolPostgres,
+			Hash:       hash,
+			Text:       []byte(text + "\x00"),
+			Connection: 1,
+			Client:     client,
+			Prepared:   prepared,
 		})
 	}
 	id := func(text string) string { return fmt.Sprintf("%016x", server.Lexer.Key([]byte(text))) }
@@ -38,7 +46,11 @@ func TestTextsAreSampledOnlyWhilePlansAreEnabledAndTextsShown(t *testing.T) {
 		x := e.samples.Get("a", id(text), time.Now())
 		return x.User + " " + x.Database + " " + x.Text
 	}
-	const query, prepared, update = "select a from t where b = 'x'", "select $1", "update t set a = 1"
+	const (
+		query    = "select a from t where b = 'x'"
+		prepared = "select $1"
+		update   = "update t set a = 1"
+	)
 	probe := &Probe{digests: e.digests}
 
 	watch()

@@ -37,7 +37,8 @@ type instanceSessions struct {
 
 // ConfigureSessions sets the policy of instances that have none, and the active probe. Call it before Watch.
 func (mo *Monitor) ConfigureSessions(defaults state.SessionsPolicy, server Server) {
-	mo.activity.defaults, mo.activity.server = defaults, server
+	mo.activity.defaults = defaults
+	mo.activity.server = server
 }
 
 // reportSessions adds the sessions to the instances whose counters have been read.
@@ -49,10 +50,12 @@ func (mo *Monitor) reportSessions(next *state.Snapshot, all probe.Sample) {
 		if own == nil {
 			own = &instanceSessions{}
 		}
+
 		kept[in.ID] = own
 		if in.Statements == nil {
 			continue
 		}
+
 		connections := listOrder(in.Engine, all.Activity[in.ID])
 		sample := mo.sample(&in.Instance, connections, all.Running[in.ID])
 		mo.recordLongTransactions(own, sample, connections)
@@ -65,16 +68,19 @@ func (mo *Monitor) reportSessions(next *state.Snapshot, all probe.Sample) {
 				return list
 			}
 		}
+
 		sample.Load = in.Statements.Load
 		in.Sessions = own.Update(sample, mo.activity.server)
 		if !listed {
 			in.Sessions.Notes = append(in.Sessions.Notes, NoteUnlisted)
 		}
+
 		in.Sessions.Logins = mo.records.recorder.TakeLogins(in.ID)
 		mo.markUnknownPolicy(in)
 		mo.reportAccess(in)
 		matches, totals := mo.records.rules.take(in.ID)
-		in.Sessions.Access, in.Sessions.Rules = append(in.Sessions.Access, matches...), totals
+		in.Sessions.Access = append(in.Sessions.Access, matches...)
+		in.Sessions.Rules = totals
 		in.Sessions.Notes = append(in.Sessions.Notes, mo.records.tags.notes(in.ID, sample.Time)...)
 		mo.askServer(in, &own.needs, sample.Time)
 		mo.readCatalog(&in.Instance, sample.Time)
@@ -126,10 +132,12 @@ func (mo *Monitor) sample(in *state.Instance, all []probe.Activity, running []pr
 		return mo.records.recorder.ApplicationAt(in.ID, user, client)
 	}
 	out.Sessions = make([]activity.Session, 0, max(len(running), min(len(all), activity.MaxListed)))
-	classes, texts := make(map[uint64]state.WaitClass, len(running)), map[uint64]digest.Known{}
+	classes := make(map[uint64]state.WaitClass, len(running))
+	texts := map[uint64]digest.Known{}
 	for _, r := range running {
 		classes[r.Connection] = state.TimeSplit(r.Waits).Largest()
 	}
+
 	for i, a := range all {
 		if a.Unreadable {
 			out.Unreadable++
@@ -147,22 +155,28 @@ func (mo *Monitor) sample(in *state.Instance, all []probe.Activity, running []pr
 func (mo *Monitor) sessionOf(in *state.Instance, a probe.Activity, class state.WaitClass,
 	texts map[uint64]digest.Known) activity.Session {
 	s := activity.Session{Session: mo.records.identity(in.ID, a.Connection, a.Client, a.Peer), Operation: a.Operation}
-	s.State, s.InFlight, s.Age, s.TransactionAge = state.SessionUnknown, a.Running, a.Age, a.TransactionAge
+	s.State = state.SessionUnknown
+	s.InFlight = a.Running
+	s.Age = a.Age
+	s.TransactionAge = a.TransactionAge
 	if a.Running && a.Age >= activity.WaitingAfter {
 		s.Class = class
 	}
 	if a.Running && addsLoad(in.Engine, a.Operation) || isWorking(in.Engine, s.Class) {
-		s.State, s.Wait = state.SessionRunning, string(s.Class)
+		s.State = state.SessionRunning
+		s.Wait = string(s.Class)
 	} else if a.Transaction != 0 {
 		s.State = state.SessionIdleInTransaction
 	}
+
 	if a.Hash != 0 && !a.Unreadable {
 		known, cached := texts[a.Hash]
 		if !cached {
 			known = mo.probe.digests.Describe(in.ID, mo.probe.timer.DigestOf(in.ID, a.Hash), a.Hash)
 			texts[a.Hash] = known
 		}
-		s.Digest, s.Text = known.Digest, known.Text
+		s.Digest = known.Digest
+		s.Text = known.Text
 		if a.Running {
 			s.Tags = mo.records.tags.of(in.ID, a.Hash, time.Now())
 		}
@@ -188,6 +202,7 @@ func (mo *Monitor) recordLongTransactions(own *instanceSessions, s activity.Samp
 		own.recorded = nil
 		return
 	}
+
 	recorded := map[uint64]uint64{}
 	for i, x := range s.Sessions {
 		if a := connections[i]; s.Policy.LongTransaction > 0 && a.TransactionAge >= s.Policy.LongTransaction {
@@ -206,6 +221,7 @@ func (mo *Monitor) addBackendPIDs(engine state.Engine, known map[int]uint64, ses
 	if engine != state.PostgreSQL || len(sessions) == 0 {
 		return nil
 	}
+
 	backends := map[int]uint64{}
 	for i := range min(len(sessions), activity.MaxListed) {
 		pid := connections[i].PID
@@ -213,7 +229,8 @@ func (mo *Monitor) addBackendPIDs(engine state.Engine, known map[int]uint64, ses
 		if !ok {
 			id = backendPID(mo.host.ProcRoot(), pid)
 		}
-		sessions[i].ID, backends[pid] = id, id
+		sessions[i].ID = id
+		backends[pid] = id
 	}
 	return backends
 }

@@ -116,6 +116,7 @@ func (l *auditLab) severalStatements(exec func(string)) {
 		exec("update t set a = 1; update t set a = 2; update t set a = 3")
 		exec("begin; insert into t values (1); commit")
 	}
+
 	exec("select 1")
 	l.readEvents()
 	l.requireCalls(map[string]uint64{"update t set a = ?": 150, "insert into t values (?)": 50, "commit": 50})
@@ -150,6 +151,7 @@ func (l *auditLab) postgres() {
 			r := l.nextDelete()
 			require.Equal(l, "postgres "+tt[1], r.User+" "+r.Role+" "+r.Application, tt[0])
 		}
+
 		exec("begin; set local role a; delete from t; commit")
 		require.Equal(l, "a", l.nextDelete().Role)
 		require.NoError(l, c.ExecParams(l.Context(), "set role b", nil, nil, nil, nil).Read().Err)
@@ -165,8 +167,12 @@ func (l *auditLab) postgres() {
 // dialMariaDB connects after sending a PROXY header. Each statement is followed by a ping, which ends its request.
 func (l *auditLab) dialMariaDB(header string) (exec func(string)) {
 	config := mysql.NewConfig()
-	config.User, config.Passwd, config.DBName = dbserver.MariaDBUser, dbserver.MariaDBUser, "sbtest"
-	config.MultiStatements, config.Collation, config.ConnectionAttributes = true, "gbk_chinese_ci", "program_name:pay"
+	config.User = dbserver.MariaDBUser
+	config.Passwd = dbserver.MariaDBUser
+	config.DBName = "sbtest"
+	config.MultiStatements = true
+	config.Collation = "gbk_chinese_ci"
+	config.ConnectionAttributes = "program_name:pay"
 	config.DialFunc = func(context.Context, string, string) (net.Conn, error) {
 		c, err := net.Dial("tcp", l.db.Address())
 		if err == nil {
@@ -242,6 +248,7 @@ func (l *auditLab) redis() {
 		_, err = c.Read(make([]byte, 512))
 		require.NoError(l, err)
 	}
+
 	l.requireCalls(map[string]uint64{
 		script: 2, "EVALSHA " + hash + " ?": 2, "FCALL debit ?": 1, "FCALL audit ?": 1, "FCALL …": 1, "ARSET ? ?": 1,
 	})

@@ -16,15 +16,17 @@ import (
 
 const (
 	// A tag of an instance has up to maxTagValues values of maxTagBytes. Further ones count as state.LoadOther.
-	maxTagValues, maxTagBytes = 500, 64
+	maxTagValues = 500
+	maxTagBytes  = 64
 	// tagValueIdle is how long a value keeps its place without a new text or a record.
 	tagValueIdle = time.Hour
 	// maxTaggedTexts is the size of a generation of instanceTags.young.
 	maxTaggedTexts = 4096
 	// Each new value costs the probe a text. A form with more than maxTagExcess beyond maxTagValues within
 	// tagExcessPeriod is left out for tagPause, because it would use up the budget for the texts of new statements.
-	maxTagExcess              = 2000
-	tagExcessPeriod, tagPause = time.Minute, time.Hour
+	maxTagExcess    = 2000
+	tagExcessPeriod = time.Minute
+	tagPause        = time.Hour
 	// tagNote starts the notes about tags.
 	tagNote = "the business tag"
 )
@@ -87,7 +89,8 @@ func (mo *Monitor) watchTags(instances []state.Instance) error {
 	}
 	rejected, err := mo.probe.timer.SetTags(forms)
 	if err == nil {
-		t.active, t.rejected = forms, rejected
+		t.active = forms
+		t.rejected = rejected
 	}
 	return err
 }
@@ -98,13 +101,15 @@ func (t *tagTable) watch(
 ) (forms []probe.TagForm) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	next, wanted := make(map[string]*instanceTags, len(instances)), false
+	next := make(map[string]*instanceTags, len(instances))
+	wanted := false
 	for _, in := range instances {
 		x := t.instances[in.ID]
 		if x == nil {
 			x = &instanceTags{}
 		}
-		x.forms, next[in.ID] = formsOf(policyOf(in)), x
+		x.forms = formsOf(policyOf(in))
+		next[in.ID] = x
 		for _, f := range x.forms {
 			wanted = true
 			if !slices.Contains(forms, f) && !now.Before(t.paused[f]) {
@@ -115,7 +120,8 @@ func (t *tagTable) watch(
 
 	t.instances = next
 	if !wanted {
-		t.instances, t.paused = nil, nil
+		t.instances = nil
+		t.paused = nil
 	}
 
 	return forms
@@ -126,12 +132,14 @@ func (t *tagTable) add(text *probe.Text, now time.Time) {
 	if len(text.Tags) == 0 {
 		return
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	x := t.instances[text.ID]
 	if x == nil {
 		return
 	}
+
 	var tags []tag
 	for _, found := range text.Tags {
 		found.Value = tagValue(found)
@@ -181,24 +189,28 @@ func (x *instanceTags) valuesOf(t probe.Tag) *tagValues {
 // admit reports whether a value has a place.
 func (v *tagValues) admit(value string, now time.Time) bool {
 	if now.Sub(v.counted) >= tagExcessPeriod {
-		v.excess, v.counted = 0, now
+		v.excess = 0
+		v.counted = now
 		for old, seen := range v.seen {
 			if now.Sub(seen) >= tagValueIdle {
 				delete(v.seen, old)
 			}
 		}
 	}
+
 	if _, known := v.seen[value]; !known && len(v.seen) >= maxTagValues {
 		v.excess++
 		return false
 	}
+
 	v.seen[value] = now
 	return true
 }
 
 func (x *instanceTags) remember(hash uint64, tags *[]tag) {
 	if x.young == nil || len(x.young) >= maxTaggedTexts {
-		x.old, x.young = x.young, map[uint64]*[]tag{}
+		x.old = x.young
+		x.young = map[uint64]*[]tag{}
 	}
 	x.young[hash] = tags
 }
@@ -240,6 +252,7 @@ func (t *tagTable) notes(id string, now time.Time) (notes []string) {
 	if x == nil {
 		return nil
 	}
+
 	for _, f := range x.forms {
 		missing := fmt.Sprintf("%s %q is not read", tagNote, f.Key+f.Leading)
 		if until := t.paused[f]; now.Before(until) {

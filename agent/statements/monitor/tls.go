@@ -39,7 +39,8 @@ func (mo *Monitor) forgetTLS(instances []state.Instance) {
 // countUnread records why encrypted requests were not read, and adds estimates for those of a pause to the digests.
 func (t *tlsStatus) countUnread(s *state.Statements, pauses []probe.TLSPause, now time.Time) {
 	added := s.Unread.Since(t.unread).Encrypted
-	s.Unread.Paused, s.Unread.Missed = t.unread.Paused, t.unread.Missed
+	s.Unread.Paused = t.unread.Paused
+	s.Unread.Missed = t.unread.Missed
 	covered := coverageSince(pauses, t.counted)
 	switch {
 	case s.TLSText == nil:
@@ -50,10 +51,13 @@ func (t *tlsStatus) countUnread(s *state.Statements, pauses []probe.TLSPause, no
 		covered = readThroughout
 		s.Unread.Missed += added
 	}
+
 	if s.Unread.Encrypted > 0 || s.TLSText != nil {
 		s.Digests = t.estimates.update(s.Digests, covered)
 	}
-	t.unread, t.counted = s.Unread, now
+
+	t.unread = s.Unread
+	t.counted = now
 }
 
 // reportTLS adds the checks and the cost of TLS to a snapshot that has its statements, and records the gaps of audits.
@@ -95,7 +99,8 @@ func tlsText(found probe.TLSText) *state.TLSText {
 		t.State = state.TLSTextUnsupported
 	case found.Share > 0:
 		// Omit the share from the detail, or conditions and logs would change with every time slice.
-		t.State, t.Share = state.TLSTextSampled, found.Share
+		t.State = state.TLSTextSampled
+		t.Share = found.Share
 		t.Detail = fmt.Sprintf("the probes on %s need more than %v%% of a CPU, so they read text only in time slices",
 			found.Detail, 100*probe.TLSBudget)
 	}

@@ -41,6 +41,7 @@ func tlsChecks(node state.StatementsPolicy, instances []state.InstanceStatus) (c
 			reasons = append(reasons, tlsTextPartial)
 		}
 	}
+
 	switch {
 	case off && node.TLSTextByDefault:
 		checks = append(checks, state.Capability{Name: "tls-text", Detail: tlsTextOffByPolicy})
@@ -50,6 +51,7 @@ func tlsChecks(node state.StatementsPolicy, instances []state.InstanceStatus) (c
 	if len(reasons) > 0 {
 		checks = append(checks, state.Capability{Name: "tls-text-support", Detail: tlsDetail(reasons)})
 	}
+
 	if methods := tlsMethods(instances); len(methods) > 0 {
 		checks = append(checks, state.Capability{Name: "tls-text-method", OK: true, Detail: tlsDetail(methods)})
 	}

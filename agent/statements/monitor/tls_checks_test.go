@@ -11,7 +11,8 @@ import (
 
 func TestTLSTextFollowsTheInstallationUnlessAPolicySetsIt(t *testing.T) {
 	type policy = state.StatementsPolicy
-	byDefault, omitted := policy{TLSTextByDefault: true}, policy{Set: true, TLSTextByDefault: true}
+	byDefault := policy{TLSTextByDefault: true}
+	omitted := policy{Set: true, TLSTextByDefault: true}
 	for name, c := range map[string]struct {
 		node, declared policy
 		want           bool
@@ -28,6 +29,7 @@ func TestTLSTextFollowsTheInstallationUnlessAPolicySetsIt(t *testing.T) {
 		in := &state.Instance{Engine: state.MySQL, Declared: &state.Declared{Statements: c.declared}}
 		assert.Equal(t, c.want, (&Monitor{defaults: c.node}).policyOf(in).TLSText, name)
 	}
+
 	assert.False(t, (&Monitor{defaults: byDefault}).policyOf(&state.Instance{Engine: state.FerretDB}).TLSText)
 	for _, e := range []state.Engine{state.TiDB, state.MongoDB, state.Mongos} {
 		assert.True(t, (&Monitor{defaults: byDefault}).policyOf(&state.Instance{Engine: e}).TLSText, e)

@@ -69,10 +69,12 @@ func (e *estimator) update(digests []state.Digest, covered coverage) []state.Dig
 		}
 		e.readings = append(e.readings[max(0, len(e.readings)-sampleTicks):], digests)
 	}
+
 	e.paused = covered == pausedThroughout
 	if covered != readThroughout && len(e.readings) > 1 {
 		e.divide(increases(e.last, digests))
 	}
+
 	e.last = digests
 	if e.added == nil {
 		return digests
@@ -91,6 +93,7 @@ func (e *estimator) divide(tick map[digestLife]*amount) {
 	if e.added == nil {
 		e.added = map[digestLife]*amount{}
 	}
+
 	e.moved.add(unread, 1, unread.split)
 	e.moved.sum += unread.sum
 	for life, part := range sample {
@@ -112,6 +115,7 @@ func (e *estimator) sample(tick map[digestLife]*amount) (parts map[digestLife]*a
 		if life.id == state.DigestTLS || read.calls+read.batched == 0 {
 			continue
 		}
+
 		encrypted := 1.0
 		if plain := tick[life]; plain != nil && e.paused {
 			encrypted -= float64(ticks) * (plain.calls + plain.batched) / (read.calls + read.batched)
@@ -137,6 +141,7 @@ func (e *estimator) apply(digests []state.Digest) []state.Digest {
 			e.moved.takeFrom(d)
 		}
 	}
+
 	maps.DeleteFunc(e.added, func(life digestLife, _ *amount) bool { return !listed[life] })
 	return digests
 }

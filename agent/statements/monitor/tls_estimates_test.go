@@ -28,6 +28,7 @@ func (s *sampledServer) tick(each time.Duration, added callsByDigest) (callsByDi
 		s.calls[id] += n
 		s.spent[id] += time.Duration(n) * each
 	}
+
 	st := &state.Statements{
 		TLSText: &state.TLSText{State: state.TLSTextSampled}, Unread: state.Unread{Encrypted: s.calls["tls"]},
 	}
@@ -35,6 +36,7 @@ func (s *sampledServer) tick(each time.Duration, added callsByDigest) (callsByDi
 		took := state.Distribution{Count: s.calls[id], Sum: s.spent[id], Native: map[int]uint64{-20: s.calls[id]}}
 		st.Digests = append(st.Digests, state.Digest{ID: id, Duration: took, Time: state.TimeSplit{CPU: took.Sum}})
 	}
+
 	s.now = s.now.Add(time.Second)
 	s.status.countUnread(st, s.pauses, s.now)
 	shown := callsByDigest{}

@@ -29,7 +29,9 @@ func (mo *Monitor) recordGaps(in *state.InstanceStatus, pauses []probe.TLSPause,
 	if in.Statements == nil {
 		return
 	}
-	recorder, tracker := mo.records.Recorder(), &mo.tlsStatusOf(in.ID).gaps
+
+	recorder := mo.records.Recorder()
+	tracker := &mo.tlsStatusOf(in.ID).gaps
 	var gaps []record.Gap
 	if !audits(mo.policyOf(&in.Instance)) {
 		*tracker = gapTracker{}
@@ -39,6 +41,7 @@ func (mo *Monitor) recordGaps(in *state.InstanceStatus, pauses []probe.TLSPause,
 	if len(gaps) == 0 {
 		recorder.EndGap(in.ID)
 	}
+
 	for _, g := range gaps {
 		recorder.Gap(g)
 	}
@@ -53,11 +56,15 @@ func (t *gapTracker) update(in *state.InstanceStatus, pauses []probe.TLSPause, n
 		}
 	}
 	if t.began.IsZero() {
-		t.began, t.ticked, t.requests = now, now, requests
+		t.began = now
+		t.ticked = now
+		t.requests = requests
 	}
+
 	used := in.Statements.EncryptedConnections > 0 || requests > t.requests
 	gaps := t.withoutProbes(in.ID, missingProbes(in.Statements.TLSText, pauses), used, now)
-	t.ticked, t.requests = now, requests
+	t.ticked = now
+	t.requests = requests
 	return append(gaps, t.paused(in.ID, pauses, now)...)
 }
 
@@ -78,11 +85,13 @@ func (t *gapTracker) withoutProbes(id, reason string, used bool, now time.Time) 
 	since := t.ticked
 	if t.open.Ongoing && (reason != t.open.Reason || !used && now.Sub(t.open.Until) >= gapQuiet) {
 		if used {
-			t.open.Until, since = now, now
+			t.open.Until = now
+			since = now
 		}
 		t.open.Ongoing = false
 		gaps = append(gaps, t.open)
 	}
+
 	if reason != "" && used {
 		if !t.open.Ongoing {
 			t.open = record.Gap{ID: id, Reason: reason, Since: since, Ongoing: true}
@@ -102,9 +111,11 @@ func (t *gapTracker) paused(id string, pauses []probe.TLSPause, now time.Time) (
 		if g.Since.Before(t.began) {
 			g.Since = t.began
 		}
+
 		switch {
 		case p.Until.IsZero():
-			g.Until, g.Ongoing = now, true
+			g.Until = now
+			g.Ongoing = true
 		case p.Until.After(t.resumed) && p.Until.After(t.began):
 			t.resumed = p.Until
 		default:

@@ -34,7 +34,11 @@ func TestAuditGaps(t *testing.T) {
 		pauses      []probe.TLSPause
 		noAudit     bool
 	}
-	const on, sampled, unsupported = state.TLSTextOn, state.TLSTextSampled, state.TLSTextUnsupported
+	const (
+		on          = state.TLSTextOn
+		sampled     = state.TLSTextSampled
+		unsupported = state.TLSTextUnsupported
+	)
 	for name, c := range map[string]struct {
 		ticks []tick
 		want  []string

@@ -39,11 +39,15 @@ func (n *needs) update(in *state.InstanceStatus, now time.Time) {
 	if added.HidesErrors(s.Traffic.Requests - min(s.Traffic.Requests, n.requests)) {
 		n.errorsUntil = now.Add(askForErrors)
 	}
+
 	unresolved := s.Lost["unresolved"]
 	if unresolved > n.unresolved {
 		n.textsUntil = now.Add(askForTexts)
 	}
-	n.unread, n.requests, n.unresolved = s.Unread, s.Traffic.Requests, unresolved
+
+	n.unread = s.Unread
+	n.requests = s.Traffic.Requests
+	n.unresolved = unresolved
 }
 
 // askServer passes an instance's needs to its active probe, and the learned statements to the kernel.
@@ -51,14 +55,17 @@ func (mo *Monitor) askServer(in *state.InstanceStatus, n *needs, now time.Time) 
 	if mo.activity.server == nil {
 		return
 	}
+
 	n.update(in, now)
 	if n.learner == nil || n.learner.engine != in.Engine {
 		n.learner = &learner{timer: mo.probe.timer, digests: mo.probe.digests, id: in.ID, engine: in.Engine, procRoot: mo.host.ProcRoot()}
 	}
+
 	wanted := activeprobe.Wanted{Errors: now.Before(n.errorsUntil)}
 	if now.Before(n.textsUntil) && !mo.policyOf(&in.Instance).DigestsOff {
 		wanted.Learn = n.learner.learn
 	}
+
 	mo.activity.server.Supplement(in.ID, wanted)
 	for _, x := range n.learner.take() {
 		if err := mo.probe.timer.Resolve(x); err != nil {

@@ -104,7 +104,9 @@ func TestATextIsShownAsFarAsTheServerHasAcceptedIt(t *testing.T) {
 		k := newKeeping(t)
 		k.Text(&probe.Text{ID: "a", Hash: 1, Text: []byte(text)})
 		for _, r := range c.results {
-			r.ID, r.Hash, r.Uncounted = "a", 1, true
+			r.ID = "a"
+			r.Hash = 1
+			r.Uncounted = true
 			k.Record(&r)
 		}
 		require.Equal(t, c.want, k.digests.Describe("a", 0, 1).Text, name)
@@ -151,7 +153,11 @@ func TestARecordHasTheTablesThatCannotBeValues(t *testing.T) {
 		return string(k.kept[0].Tables)
 	}
 
-	const canceled, unknownColumn, invalidSyntax = "57014", "42703", "42601"
+	const (
+		canceled      = "57014"
+		unknownColumn = "42703"
+		invalidSyntax = "42601"
+	)
 	require.Contains(t, recordAfter(canceled, false), "item")
 	require.Empty(t, recordAfter(canceled, true))
 	require.Contains(t, recordAfter(unknownColumn, false), "item")

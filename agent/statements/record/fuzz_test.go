@@ -28,8 +28,18 @@ func FuzzRecords(f *testing.F) {
 		if flags&1 != 0 {
 			client = netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, flags}), uint16(amount))
 		}
+
 		when := at().Add(time.Duration(ns))
-		r.Session(&Session{ID: "a", Kind: KindLogin, Connection: connection, Client: client, User: user, Database: database, Code: code, At: when})
+		r.Session(&Session{
+			ID:         "a",
+			Kind:       KindLogin,
+			Connection: connection,
+			Client:     client,
+			User:       user,
+			Database:   database,
+			Code:       code,
+			At:         when,
+		})
 		r.Statement(&Statement{
 			ID: "a", Slow: flags&2 != 0, Failed: flags&4 != 0, Audited: true, Privileges: flags&8 != 0, Operation: "select", Code: code,
 			Ended: when, Duration: time.Duration(ns), Rows: amount, RequestBytes: amount, Connection: connection, Client: client,

@@ -55,6 +55,7 @@ func (r *Recorder) Gap(g Gap) {
 	if !ok {
 		return
 	}
+
 	open := &w.gap
 	if g.Reason == GapLost {
 		open = &w.loss
@@ -63,6 +64,7 @@ func (r *Recorder) Gap(g Gap) {
 		r.endGap(open)
 		open.recorded = g.Since
 	}
+
 	open.Gap = g
 	if !g.Ongoing || g.Until.Sub(open.recorded) >= gapReminder {
 		r.emitGap(open)

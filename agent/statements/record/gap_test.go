@@ -47,6 +47,7 @@ func TestOngoingGaps(t *testing.T) {
 			for second := 5; second <= 130; second += 5 {
 				r.Gap(gapOf(0, second, true))
 			}
+
 			c.then(r)
 			drain(t, r)
 			var got []string

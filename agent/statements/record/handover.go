@@ -35,11 +35,13 @@ func (r *Recorder) Keep(id string, sockets map[netip.AddrPort]uint64) []Kept {
 			users[s.client] = append(users[s.client], s)
 		}
 	}
+
 	for p, s := range r.inherited {
 		if p.id == id {
 			users[p.client] = append(users[p.client], s)
 		}
 	}
+
 	var kept []Kept
 	for client, all := range users {
 		if socket := sockets[client]; socket != 0 && len(all) == 1 {
@@ -58,6 +60,7 @@ func (r *Recorder) Resume(id string, kept []Kept, sockets map[netip.AddrPort]uin
 	if r.watched[id] == nil {
 		return
 	}
+
 	for _, k := range kept {
 		if k.Socket != 0 && sockets[k.Client] == k.Socket && len(r.inherited) < maxSessions {
 			settings := Settings{k.Database, k.Role, k.Application, k.Encoding}

@@ -25,6 +25,7 @@ func keeping(t *testing.T) []Kept {
 	for number, user := range map[uint64]string{9: "one", 10: "two"} {
 		r.Session(&Session{ID: orders, Kind: KindLogin, Connection: number, User: user, Client: netip.MustParseAddrPort("10.0.0.2:1")})
 	}
+
 	r.Session(&Session{ID: orders, Kind: KindLogin, Connection: 11, User: "gone", Client: netip.MustParseAddrPort("10.0.0.3:1")})
 	require.Empty(t, r.Keep("other", sockets()))
 	written, err := json.Marshal(r.Keep(orders, sockets()))
@@ -51,7 +52,8 @@ func resumed(t *testing.T, now map[netip.AddrPort]uint64) (r *Recorder, told *Su
 func TestHandoverKeepsConnectionUsers(t *testing.T) {
 	client := netip.MustParseAddrPort("10.0.0.1:4711")
 	kept := keeping(t)
-	require.Equal(t, []Kept{{Socket: 70, Client: client, User: "app", Database: "shop"}}, kept, "nothing tells apart those of a local socket, nor two at one address, and one is closed")
+	require.Equal(t, []Kept{{Socket: 70, Client: client, User: "app", Database: "shop"}}, kept,
+		"nothing tells apart those of a local socket, nor two at one address, and one is closed")
 	r, told, user := resumed(t, sockets())
 	require.Equal(t, 1, r.Stats().Sessions)
 	require.Equal(t, "app", user(slow(4)), "its number is another one now")
@@ -68,11 +70,13 @@ func TestReusedAddressDoesNotInheritAUser(t *testing.T) {
 	for kind, want := range map[string]string{KindLogin: "eve", KindRefused: ""} {
 		r, told, user := resumed(t, sockets())
 		s := login(4)
-		s.Kind, s.User = kind, "eve"
+		s.Kind = kind
+		s.User = "eve"
 		r.Session(s)
 		<-told.C
 		require.Equal(t, want, user(slow(4)), kind)
 	}
+
 	r, _, _ := resumed(t, sockets())
 	r.Watch(nil)
 	require.Zero(t, r.Stats().Sessions, "its instance is gone")

@@ -32,7 +32,8 @@ func receive(t *testing.T, s *Subscription) (got map[string]int, lost uint64) {
 		d := <-s.C
 		require.Greater(t, d.Number, last, "records are in order")
 		got[d.Instance]++
-		last, lost = d.Number, lost+d.Lost
+		last = d.Number
+		lost = lost + d.Lost
 	}
 	return got, lost
 }
@@ -46,10 +47,12 @@ func TestOneInstanceCannotFillTheSinkQueue(t *testing.T) {
 		audit(r, "quiet", "ddl", 1000)
 		drain(t, r)
 	}
+
 	got := map[string]int{}
 	for _, rec := range records(t, &out) {
 		got[rec.Instance]++
 	}
+
 	require.Equal(t, map[string]int{"noisy": 2 * maxQueued, "quiet": 4000}, got)
 	require.EqualValues(t, 4*maxQueued, r.Stats().SinkFull)
 }
@@ -127,6 +130,7 @@ func TestOneInstanceCannotEvictTheSessionsOfAnother(t *testing.T) {
 		r.Statement(&Statement{ID: "quiet", Slow: true, Connection: i})
 		require.Equal(t, "quiet", (<-s.C).User)
 	}
+
 	r.SessionsLostOf(func(string) bool { return true })
 	require.Zero(t, r.watched["noisy"].sessions+r.watched["quiet"].sessions)
 }

@@ -145,9 +145,14 @@ type Record struct {
 }
 
 func (r *Record) setTimeSplit(t state.TimeSplit) {
-	r.CPUSeconds, r.RunQueueSeconds, r.DiskSeconds = t.CPU.Seconds(), t.RunQueue.Seconds(), t.Disk.Seconds()
-	r.ClientSeconds, r.AsleepSeconds = t.Client.Seconds(), t.Asleep.Seconds()
-	r.QueuedSeconds, r.UnattributedSeconds, r.DiskReadBytes = t.Queued.Seconds(), t.Unattributed.Seconds(), t.DiskReadBytes
+	r.CPUSeconds = t.CPU.Seconds()
+	r.RunQueueSeconds = t.RunQueue.Seconds()
+	r.DiskSeconds = t.Disk.Seconds()
+	r.ClientSeconds = t.Client.Seconds()
+	r.AsleepSeconds = t.Asleep.Seconds()
+	r.QueuedSeconds = t.Queued.Seconds()
+	r.UnattributedSeconds = t.Unattributed.Seconds()
+	r.DiskReadBytes = t.DiskReadBytes
 }
 
 // Statement is a finished statement that the probe reported.
@@ -234,6 +239,7 @@ func classOf(s *Statement) string {
 	case s.Class != "":
 		return s.Class
 	}
+
 	switch s.Operation {
 	case "select", "show", "read", "fetch":
 		return KindRead

@@ -37,9 +37,21 @@ func drain(t *testing.T, r *Recorder) {
 
 func slow(connection uint64) *Statement {
 	return &Statement{
-		ID: "db/pg-0/postgres", Slow: true, Operation: "select", Ended: at(), Duration: 1500 * time.Millisecond,
-		FirstByte: time.Second, Blocked: 250 * time.Millisecond, RequestBytes: 10, ResponseBytes: 20, Rows: 3,
-		Connection: connection, Statements: 1, Client: netip.MustParseAddrPort("10.0.0.1:4711"), Digest: "00c0ffee00c0ffee", Text: "select ?",
+		ID:            "db/pg-0/postgres",
+		Slow:          true,
+		Operation:     "select",
+		Ended:         at(),
+		Duration:      1500 * time.Millisecond,
+		FirstByte:     time.Second,
+		Blocked:       250 * time.Millisecond,
+		RequestBytes:  10,
+		ResponseBytes: 20,
+		Rows:          3,
+		Connection:    connection,
+		Statements:    1,
+		Client:        netip.MustParseAddrPort("10.0.0.1:4711"),
+		Digest:        "00c0ffee00c0ffee",
+		Text:          "select ?",
 	}
 }
 
@@ -88,7 +100,8 @@ func TestALine(t *testing.T) {
 
 func TestADatabaseThatWasLeftIsNotNamed(t *testing.T) {
 	var out bytes.Buffer
-	r, client := open(t, &out), login(7).Client
+	r := open(t, &out)
+	client := login(7).Client
 	r.Session(login(7))
 	r.Resume("db/pg-0/postgres", []Kept{{Socket: 1, Client: netip.MustParseAddrPort("10.0.0.2:1"), User: "old", Database: "shop"}},
 		map[netip.AddrPort]uint64{netip.MustParseAddrPort("10.0.0.2:1"): 1})
@@ -165,7 +178,8 @@ func TestTheRateIsLimitedAndCounted(t *testing.T) {
 	require.Zero(t, r.Stats().Made[KindSlow], "none is written yet")
 	drain(t, r)
 	stats := r.Stats()
-	require.Equal(t, []uint64{10, burst - maxQueuedReadWrite, maxQueuedReadWrite}, []uint64{stats.Limited, stats.SinkFull, stats.Made[KindSlow]}, "each counts once")
+	require.Equal(t, []uint64{10, burst - maxQueuedReadWrite, maxQueuedReadWrite},
+		[]uint64{stats.Limited, stats.SinkFull, stats.Made[KindSlow]}, "each counts once")
 }
 
 func TestFrequentRecordsDoNotEvictOthers(t *testing.T) {
@@ -175,6 +189,7 @@ func TestFrequentRecordsDoNotEvictOthers(t *testing.T) {
 	for range burst + 10 {
 		r.Statement(slow(1))
 	}
+
 	r.Session(&Session{ID: "db/pg-0/postgres", Kind: KindRefused, User: "eve"})
 	r.Statement(&Statement{ID: "db/pg-0/postgres", Audited: true, Operation: "ddl"})
 	r.Session(&Session{ID: "other", Kind: KindLogin, User: "app"})
@@ -184,7 +199,8 @@ func TestFrequentRecordsDoNotEvictOthers(t *testing.T) {
 	drain(t, r)
 	all := records(t, &out)
 	require.Len(t, all, maxQueuedReadWrite+3)
-	require.Equal(t, []string{KindRefused, KindDDL, KindLogin}, []string{all[maxQueuedReadWrite].Kind, all[maxQueuedReadWrite+1].Kind, all[maxQueuedReadWrite+2].Kind})
+	require.Equal(t, []string{KindRefused, KindDDL, KindLogin},
+		[]string{all[maxQueuedReadWrite].Kind, all[maxQueuedReadWrite+1].Kind, all[maxQueuedReadWrite+2].Kind})
 	r.Watch(map[string]Origin{"other": {}})
 	require.Equal(t, map[string]uint64{"other": 0}, r.Stats().LimitedOf)
 	require.Equal(t, uint64(10), r.Stats().Limited, "no count falls")
@@ -201,9 +217,11 @@ func TestASubscriberIsToldOfWhatWasOverTheRate(t *testing.T) {
 	for range burst + 7 {
 		r.Statement(slow(1))
 	}
+
 	for range buffered {
 		<-all.C
 	}
+
 	now = now.Add(time.Second)
 	r.Statement(&Statement{ID: "db/pg-0/postgres", Audited: true, Operation: "ddl"})
 	require.Zero(t, (<-s.C).Lost, "what it did not subscribe to")
@@ -221,12 +239,14 @@ func TestASlowSubscriberLosesAndIsTold(t *testing.T) {
 	for range buffered + 5 {
 		r.Statement(slow(1))
 	}
+
 	require.Empty(t, other.C)
 	require.Zero(t, (<-s.C).Lost)
 	r.Statement(slow(1))
 	for range buffered - 1 {
 		require.Zero(t, (<-s.C).Lost)
 	}
+
 	require.Equal(t, uint64(5), (<-s.C).Lost)
 	require.Equal(t, uint64(5), r.Stats().SubscriberLost)
 	cancel()
@@ -392,6 +412,7 @@ func TestOpen(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, f.Close())
 		}
+
 		info, err := os.Stat(path)
 		require.NoError(t, err)
 		require.Equal(t, os.FileMode(0o600), info.Mode().Perm())
@@ -423,6 +444,7 @@ func TestRotationKeepsFiveFiles(t *testing.T) {
 		_, err := fmt.Fprintf(f, "%063d\n", i)
 		require.NoError(t, err)
 	}
+
 	require.NoError(t, f.Close())
 	var names []string // the file itself is behind those with a time in their name
 	require.Eventually(t, func() bool {

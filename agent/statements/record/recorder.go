@@ -122,9 +122,11 @@ func New(node string, sink io.Writer, opts ...Option) *Recorder {
 	for _, k := range Kinds() {
 		r.stats.Made[k] = 0
 	}
+
 	for _, o := range opts {
 		o(r)
 	}
+
 	r.replay.at.Run = uint64(r.now().UnixNano())
 	return r
 }
@@ -141,11 +143,13 @@ func (r *Recorder) Watch(origins map[string]Origin) {
 			delete(r.watched, id)
 		}
 	}
+
 	// A node can have tens of thousands of sessions.
 	if len(r.watched) < before {
 		maps.DeleteFunc(r.sessions, func(c connection, _ packedSession) bool { return !has(origins, c.id) })
 		maps.DeleteFunc(r.inherited, func(p peer, _ packedSession) bool { return !has(origins, p.id) })
 	}
+
 	r.replay.retire(origins)
 	for id, o := range origins {
 		w := r.watched[id]
@@ -245,6 +249,7 @@ func (r *Recorder) Session(s *Session) {
 	if !ok {
 		return
 	}
+
 	c := connection{s.ID, s.Connection}
 	settings := Settings{Database: s.Database, Application: s.Application, Encoding: s.Encoding}
 	// A second login on a connection does not repeat the PROXY header.
@@ -265,11 +270,13 @@ func (r *Recorder) Session(s *Session) {
 		}
 		r.forgetSession(c)
 	}
+
 	// Any session event from this address makes the inherited session obsolete.
 	delete(r.inherited, peer{s.ID, s.Client})
 	if !w.Sessions && s.Kind != KindRefused {
 		return
 	}
+
 	rec := Record{Time: s.At, Kind: s.Kind, Code: s.Code}
 	who.client = cmp.Or(who.client, s.Peer)
 	who.attribute(&rec)
@@ -285,7 +292,8 @@ func (r *Recorder) Session(s *Session) {
 func (r *Recorder) Moved(id string, number uint64, client netip.AddrPort) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	c, p := connection{id, number}, peer{id, client}
+	c := connection{id, number}
+	p := peer{id, client}
 	if who, ok := r.sessions[c]; ok && who.client == client {
 		r.sessions[c] = who.withoutDatabase()
 	} else if who, ok := r.inherited[p]; ok {
@@ -309,9 +317,11 @@ func (r *Recorder) evictSession() {
 	most := 0
 	for id, w := range r.watched {
 		if w.sessions > most {
-			largest, most = id, w.sessions
+			largest = id
+			most = w.sessions
 		}
 	}
+
 	for c := range r.sessions {
 		if c.id == largest {
 			r.forgetSession(c)
@@ -334,6 +344,7 @@ func (r *Recorder) emit(id string, rec Record, audited bool) {
 	if !ok {
 		return
 	}
+
 	now := r.now()
 	r.replay.next(len(r.subscribers) > 0, now)
 	if r.sink == nil && !r.replay.wanted {
@@ -342,7 +353,12 @@ func (r *Recorder) emit(id string, rec Record, audited bool) {
 		}
 		return
 	}
-	rec.Node, rec.Namespace, rec.Pod, rec.Instance, rec.Engine = r.node, w.Namespace, w.Pod, id, w.Engine
+
+	rec.Node = r.node
+	rec.Namespace = w.Namespace
+	rec.Pod = w.Pod
+	rec.Instance = id
+	rec.Engine = w.Engine
 	of := categoryOf(&rec)
 	if !w.limits[of].AllowN(now, 1) {
 		r.stats.Limited++
@@ -353,6 +369,7 @@ func (r *Recorder) emit(id string, rec Record, audited bool) {
 		r.replay.keep(replayEntry{Record: Record{Instance: id, Kind: rec.Kind, Class: rec.Class}, limited: 1})
 		return
 	}
+
 	var wanted, lost uint64
 	for s := range r.subscribers {
 		if s.wants(&rec) {
@@ -360,6 +377,7 @@ func (r *Recorder) emit(id string, rec Record, audited bool) {
 			lost += s.offer(Delivery{Record: rec, Position: r.replay.at})
 		}
 	}
+
 	r.stats.SubscriberLost += lost
 	r.replay.keep(replayEntry{Record: rec})
 	if r.sink == nil {
@@ -371,6 +389,7 @@ func (r *Recorder) emit(id string, rec Record, audited bool) {
 		}
 		return
 	}
+
 	limit := maxQueued
 	switch of {
 	case readsAndWrites:
@@ -382,6 +401,7 @@ func (r *Recorder) emit(id string, rec Record, audited bool) {
 		r.stats.SinkFull++
 		return
 	}
+
 	r.queued.add(id)
 	queued := rec // only the records that are queued escape to the heap
 	r.queue <- &queued

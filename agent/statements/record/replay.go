@@ -72,7 +72,9 @@ func (p *replayBuffer) next(followed bool, now time.Time) {
 
 	p.wanted = followed || now.Before(p.until)
 	if !p.wanted {
-		p.histories, p.size, p.gone = nil, 0, p.at.Number
+		p.histories = nil
+		p.size = 0
+		p.gone = p.at.Number
 	}
 }
 
@@ -92,12 +94,15 @@ func (p *replayBuffer) keep(m replayEntry) {
 	if !p.wanted {
 		return
 	}
+
 	m.number = p.at.Number
 	h := p.historyOf(m.Instance)
 	if n := len(h.kept); n > 0 && m.limited > 0 && h.kept[n-1].limited > 0 && h.kept[n-1].Record == m.Record {
-		h.kept[n-1].number, h.kept[n-1].limited = m.number, h.kept[n-1].limited+1
+		h.kept[n-1].number = m.number
+		h.kept[n-1].limited = h.kept[n-1].limited + 1
 		return
 	}
+
 	h.kept = append(h.kept, m)
 	h.size += m.size()
 	for p.size += m.size(); p.size > maxReplayBytes; {
@@ -117,7 +122,8 @@ func (h *history) evict() int {
 	h.size -= size
 	h.evicted += oldest.records()
 	h.gone = max(h.gone, oldest.number)
-	*oldest, h.kept = replayEntry{}, h.kept[1:]
+	*oldest = replayEntry{}
+	h.kept = h.kept[1:]
 	return size
 }
 
@@ -131,7 +137,9 @@ func (p *replayBuffer) retire(origins map[string]Origin) {
 		all := p.historyOf(departed)
 		all.kept = append(all.kept, h.kept...)
 		slices.SortFunc(all.kept, func(a, b replayEntry) int { return cmp.Compare(a.number, b.number) })
-		all.size, all.evicted, all.gone = all.size+h.size, all.evicted+h.evicted, max(all.gone, h.gone)
+		all.size = all.size + h.size
+		all.evicted = all.evicted + h.evicted
+		all.gone = max(all.gone, h.gone)
 	}
 }
 
@@ -141,6 +149,7 @@ func (p *replayBuffer) since(last Position, s *Subscription) (missed []Delivery)
 	if last.Run != p.at.Run {
 		return nil
 	}
+
 	after := max(last.Number, p.gone)
 	var kept []*replayEntry
 	for _, h := range p.histories {
@@ -150,6 +159,7 @@ func (p *replayBuffer) since(last Position, s *Subscription) (missed []Delivery)
 			}
 		}
 	}
+
 	slices.SortFunc(kept, func(a, b *replayEntry) int { return cmp.Compare(a.number, b.number) })
 	s.lost = after - last.Number + p.evictedAfter(after, s.instance, kept)
 	for _, m := range kept {
@@ -174,6 +184,7 @@ func (p *replayBuffer) evictedAfter(number uint64, instance string, kept []*repl
 			evicted += min(h.evicted, h.gone-number)
 		}
 	}
+
 	absent := p.at.Number - number
 	for _, m := range kept {
 		absent -= min(absent, m.records())

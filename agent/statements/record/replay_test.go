@@ -52,6 +52,7 @@ func TestReconnectReplaysMissedRecords(t *testing.T) {
 		require.Equal(t, c.want, got)
 		cancel()
 	}
+
 	for name, elsewhere := range map[string]Position{"nobody": {}, "another recorder": {last.Run + 1, 1}} {
 		s, cancel := r.SubscribeAfter("", nil, elsewhere)
 		require.Empty(t, s.C, name)
@@ -65,6 +66,7 @@ func TestReconnectReportsRateLimitedRecords(t *testing.T) {
 	for range burst + 6 { // one of which was delivered
 		r.Statement(slow(1))
 	}
+
 	*clock = clock.Add(time.Second)
 	r.Statement(ddl())
 	s, cancel := r.SubscribeAfter("", nil, last)
@@ -73,6 +75,7 @@ func TestReconnectReportsRateLimitedRecords(t *testing.T) {
 	for len(s.C) > 0 {
 		total += 1 + (<-s.C).Lost
 	}
+
 	require.Equal(t, uint64(burst+7), total)
 	changes, cancel := r.SubscribeAfter("", []string{KindDDL}, last)
 	defer cancel()

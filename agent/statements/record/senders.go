@@ -29,6 +29,7 @@ func (r *Recorder) TakeLogins(id string) []state.Sender {
 	if w == nil {
 		return nil
 	}
+
 	l := w.logins
 	if l.refused && r.now().Sub(l.census) >= censusPeriod {
 		l.census = r.now()
@@ -43,6 +44,7 @@ func (r *Recorder) TakeLogins(id string) []state.Sender {
 			}
 		}
 	}
+
 	w.logins = logins{census: l.census}
 	return l.senders
 }

@@ -14,6 +14,7 @@ func TestARefusedLoginCountsTheHoldersOfConnections(t *testing.T) {
 	for i, id := range []string{"a", "a", "a", "b"} {
 		r.Session(&Session{ID: id, Kind: KindLogin, Connection: uint64(i), User: "leaky"})
 	}
+
 	r.Session(&Session{ID: "a", Kind: KindLogout})
 	require.Equal(t, []state.Sender{{Of: state.SentLogin, User: "leaky", Count: 3}}, r.TakeLogins("a"))
 	r.Session(&Session{ID: "a", Kind: KindRefused, User: "teller"})

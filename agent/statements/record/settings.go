@@ -39,7 +39,8 @@ func (r *Recorder) SetSettings(id string, number uint64, client netip.AddrPort, 
 	defer r.mu.Unlock()
 	c := connection{id, number}
 	if who := r.sessionOf(c, client); r.watched[id] != nil && who.Settings != s {
-		who.client, who.Settings = client, s.sanitized()
+		who.client = client
+		who.Settings = s.sanitized()
 		r.putSession(c, who)
 		delete(r.inherited, peer{id, client})
 	}
@@ -47,7 +48,10 @@ func (r *Recorder) SetSettings(id string, number uint64, client netip.AddrPort, 
 
 // attribute adds the session to a record.
 func (s *session) attribute(rec *Record) {
-	rec.User, rec.Database, rec.Role, rec.Application = s.user, s.Database, s.Role, s.Application
+	rec.User = s.user
+	rec.Database = s.Database
+	rec.Role = s.Role
+	rec.Application = s.Application
 	rec.Client = clientOf(cmp.Or(s.source, s.client))
 	if s.source.IsValid() {
 		rec.Proxy = clientOf(s.client)

@@ -29,6 +29,7 @@ func Open(name string, stdout io.Writer) (io.WriteCloser, error) {
 	case !filepath.IsAbs(name):
 		return nil, fmt.Errorf("records %q is neither stdout nor an absolute path", name)
 	}
+
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("open records: %w", err)
@@ -53,9 +54,11 @@ func prepare(f *os.File) error {
 	if err := f.Chmod(0o600); err != nil {
 		return err
 	}
+
 	if info.Size() == 0 {
 		return nil
 	}
+
 	var last [1]byte
 	if _, err := f.ReadAt(last[:], info.Size()-1); err != nil {
 		return err

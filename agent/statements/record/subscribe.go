@@ -50,6 +50,7 @@ func (r *Recorder) SubscribeAfter(instance string, kinds []string, last Position
 	for _, d := range missed {
 		s.send(d)
 	}
+
 	r.subscribers[s] = true
 	return s, func() {
 		r.mu.Lock()
@@ -84,7 +85,9 @@ func (s *Subscription) offer(d Delivery) uint64 {
 		s.lost++
 		return 1
 	}
-	d.Lost, s.lost = s.lost, 0
+
+	d.Lost = s.lost
+	s.lost = 0
 	s.send(d)
 	return 0
 }

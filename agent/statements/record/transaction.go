@@ -57,6 +57,7 @@ func (r *Recorder) ApplicationAt(id, user string, client netip.AddrPort) string 
 			found = append(found, who.unpack())
 		}
 	}
+
 	if who, ok := r.inherited[peer{id, client}]; ok {
 		found = append(found, who.unpack())
 	}
@@ -71,11 +72,15 @@ func (r *Recorder) LongTransaction(id string, number uint64, client netip.AddrPo
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	rec := r.attributed(id, number, client)
-	rec.Time, rec.Kind, rec.DurationSeconds = r.now(), KindTransaction, s.TransactionAge.Seconds()
-	rec.Digest, rec.Statement = s.Digest, s.Text
+	rec.Time = r.now()
+	rec.Kind = KindTransaction
+	rec.DurationSeconds = s.TransactionAge.Seconds()
+	rec.Digest = s.Digest
+	rec.Statement = s.Text
 	if rec.Client == "" && s.Client != state.ClientLocal {
 		rec.Client = s.Client // see Statement.Peer
 	}
+
 	r.keep(id, &rec)
 	r.emit(id, rec, false)
 }

@@ -23,6 +23,7 @@ func TestWaitingRecordsShareAWriteAndOnlyItsUnwrittenLinesAreLost(t *testing.T) 
 	for range 3 {
 		r.Statement(&Statement{ID: "a", Slow: true})
 	}
+
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	require.NoError(t, r.Run(ended))

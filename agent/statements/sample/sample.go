@@ -16,7 +16,8 @@ import (
 
 const (
 	// maxBytes limits the samples of an instance, and entryBytes is the cost of one without its text.
-	maxBytes, entryBytes = 1 << 20, 256
+	maxBytes   = 1 << 20
+	entryBytes = 256
 )
 
 // Sample is one call of a statement.
@@ -94,10 +95,12 @@ func (s *Store) reserve(id, digest string, now time.Time) *samples {
 	if all == nil {
 		return nil
 	}
+
 	old, known := all.byDigest[digest]
 	if known && (old.Text != "" || now.Sub(old.Time) < time.Minute) {
 		return nil
 	}
+
 	old.Time = now
 	all.put(digest, old)
 	return all
@@ -133,11 +136,15 @@ func Of(d sqltext.Dialect, text []byte, truncated bool) (x Sample) {
 	if d.Engine() == sqltext.PostgreSQL {
 		var rest []byte
 		text, rest, _ = bytes.Cut(text, []byte{0})
-		const countBytes, oidBytes = 2, 4
+		const (
+			countBytes = 2
+			oidBytes   = 4
+		)
 		for rest = rest[min(len(rest), countBytes):]; len(rest) >= oidBytes; rest = rest[oidBytes:] {
 			x.Types = append(x.Types, binary.BigEndian.Uint32(rest))
 		}
 	}
+
 	x.Own = bytes.HasPrefix(bytes.TrimPrefix(text, []byte("SHOW ")), []byte("/* mooring */"))
 	if x.Own || truncated || !utf8.Valid(text) {
 		return x

@@ -13,7 +13,8 @@ import (
 )
 
 func TestOnlyTextsThatAPlanNeedsAreKept(t *testing.T) {
-	require.Equal(t, Sample{Text: "select $1", Types: []uint32{23}}, Of(sqltext.PostgreSQL, []byte("select $1\x00\x00\x01\x00\x00\x00\x17"), false))
+	require.Equal(t, Sample{Text: "select $1", Types: []uint32{23}},
+		Of(sqltext.PostgreSQL, []byte("select $1\x00\x00\x01\x00\x00\x00\x17"), false))
 	for _, text := range []string{"create user a identified by 'x'", "insert into t values ('x')", "select '\xff'"} {
 		require.Empty(t, Of(sqltext.MySQL, []byte(text), false).Text)
 	}
@@ -23,7 +24,8 @@ func TestOnlyTextsThatAPlanNeedsAreKept(t *testing.T) {
 
 func TestStoreIsOptInAndBounded(t *testing.T) {
 	var s Store
-	now, text := time.Now(), strings.Repeat("x", 16<<10)
+	now := time.Now()
+	text := strings.Repeat("x", 16<<10)
 	add := func(digest, text string) string {
 		s.Add("db", digest, now, func() Sample { return Sample{Text: text} })
 		return s.Get("db", digest, now).Text

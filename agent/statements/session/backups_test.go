@@ -9,12 +9,18 @@ import (
 )
 
 func TestABackupLastsUntilItsSessionEndsItOrCloses(t *testing.T) {
-	const pg, mysql = probe.ProtocolPostgres, probe.ProtocolMySQL
+	const (
+		pg    = probe.ProtocolPostgres
+		mysql = probe.ProtocolMySQL
+	)
 	for _, c := range []struct {
 		protocol          probe.Protocol
 		begin, other, end string
 	}{
-		{pg, "select lsn::text from pg_catalog.pg_backup_start('nightly', true) as lsn", "select 'pg_backup_stop()'", "select * from pg_backup_stop()"},
+		{
+			pg, "select lsn::text from pg_catalog.pg_backup_start('nightly', true) as lsn", "select 'pg_backup_stop()'",
+			"select * from pg_backup_stop()",
+		},
 		{pg, "SELECT PG_START_BACKUP($1, true, false)", "commit", "SELECT pg_stop_backup(false)"},
 		{pg, "SET synchronize_seqscans TO off", "set role a", "SET synchronize_seqscans TO on"},
 		{mysql, "FLUSH NO_WRITE_TO_BINLOG TABLES WITH READ LOCK", "UNLOCK INSTANCE", "UNLOCK TABLES"},

@@ -24,6 +24,7 @@ func decode(encoding string, text []byte, truncated bool) []byte {
 	if utf8.Valid(text) && bytes.ContainsFunc(text, func(r rune) bool { return utf8.RuneLen(r) > 2 }) {
 		return nil
 	}
+
 	decoded, err := simplifiedchinese.GB18030.NewDecoder().Bytes(text)
 	if err != nil || bytes.ContainsRune(decoded, utf8.RuneError) {
 		return nil

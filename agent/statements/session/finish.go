@@ -20,6 +20,7 @@ func (t *Tracker) Finish(r *probe.SessionRequest) {
 	if r.Reset && !r.Failed {
 		t.Backups.set(k, Backup{})
 	}
+
 	switch x, found := s.texts[r.Hash]; {
 	case r.Batch:
 		during = s.runBatch()
@@ -37,10 +38,12 @@ func (t *Tracker) Finish(r *probe.SessionRequest) {
 		s.lose(r)
 		during = s.current
 	}
+
 	s.endRequest(r)
 	if s.last.Executed != 0 && t.digests.Describe(r.ID, 0, s.last.Executed).Digest == state.DigestUnsampled {
 		s.last.Executed = 0 // the table has evicted it
 	}
+
 	s.last.Settings = new(during.settings())
 	t.records.SetSettings(r.ID, r.Connection, r.Client, s.current.settings())
 	t.account(s)

@@ -48,18 +48,25 @@ type serverState struct {
 	prepared                             map[string]uint64
 }
 
-func (s *serverState) reset(v values) { s.current, s.onCommit, s.onRollback = v, v, v }
+func (s *serverState) reset(v values) {
+	s.current = v
+	s.onCommit = v
+	s.onRollback = v
+}
 
 // forget makes settings unknown, however the transaction ends.
 func (s *serverState) forget(settings ...sqltext.Action) {
 	for _, a := range settings {
-		s.current[a], s.onCommit[a], s.onRollback[a] = unknown[a], unknown[a], unknown[a]
+		s.current[a] = unknown[a]
+		s.onCommit[a] = unknown[a]
+		s.onRollback[a] = unknown[a]
 	}
 }
 
 // run applies the steps of a text, and returns the values that all its other statements ran with.
 func (s *serverState) run(steps []step, certain bool) values {
-	during, ran := s.current, false
+	during := s.current
+	ran := false
 	for _, x := range steps {
 		x.Unknown = x.Unknown || !certain
 		switch {
@@ -68,7 +75,8 @@ func (s *serverState) run(steps []step, certain bool) values {
 		case ran:
 			during = during.common(s.current)
 		default:
-			during, ran = s.current, true
+			during = s.current
+			ran = true
 		}
 	}
 	return during
@@ -112,7 +120,8 @@ func (s *serverState) set(x step) {
 
 // rollBackToSavepoint forgets what the transaction has changed, because savepoints are not tracked.
 func (s *serverState) rollBackToSavepoint() {
-	s.current, s.onCommit = s.current.common(s.onRollback), s.onCommit.common(s.onRollback)
+	s.current = s.current.common(s.onRollback)
+	s.onCommit = s.onCommit.common(s.onRollback)
 }
 
 // maxEntries limits the prepared statements, and the texts, of one session.

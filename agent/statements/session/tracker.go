@@ -86,7 +86,9 @@ func (t *Tracker) Text(x *probe.Text) (decoded []byte, affects bool) {
 	if x.Connection == 0 || x.Protocol != probe.ProtocolMySQL && x.Protocol != probe.ProtocolPostgres {
 		return nil, false
 	}
-	d, sql := sqltext.MySQL, x.Text
+
+	d := sqltext.MySQL
+	sql := x.Text
 	if x.Protocol == probe.ProtocolPostgres {
 		d = sqltext.PostgreSQL
 		sql, _, _ = bytes.Cut(sql, []byte{0})
@@ -94,12 +96,14 @@ func (t *Tracker) Text(x *probe.Text) (decoded []byte, affects bool) {
 	if !x.Truncated {
 		d |= sqltext.Complete
 	}
+
 	if slices.ContainsFunc(sql, func(b byte) bool { return b >= utf8.RuneSelf }) {
 		decoded = decode(t.records.Settings(x.ID, x.Connection, x.Client).Encoding, sql, x.Truncated)
 		if decoded != nil {
 			sql = decoded
 		}
 	}
+
 	steps := sqltext.Steps(d, sql)
 	if len(steps) > 0 && len(steps) <= maxSteps {
 		k := key{x.ID, x.Connection}
@@ -179,7 +183,8 @@ func (t *Tracker) session(k key, client netip.AddrPort) *session {
 	if s == nil || s.client != client {
 		t.drop(k)
 		s = &session{id: k.id, client: client, texts: map[uint64]text{}}
-		s.prepared, s.login = map[string]uint64{}, valuesOf(t.records.Settings(k.id, k.connection, client))
+		s.prepared = map[string]uint64{}
+		s.login = valuesOf(t.records.Settings(k.id, k.connection, client))
 		s.reset(s.login)
 		if s.login[sqltext.SetRole] != "" { // its earlier changes are lost
 			s.forget(sqltext.SetAuthorization)
@@ -208,6 +213,7 @@ func (t *Tracker) account(s *session) {
 	for _, x := range s.texts {
 		size += len(x.steps)
 	}
+
 	t.setSize(s, size)
 	for k, other := range t.sessions {
 		if t.size <= maxSize {

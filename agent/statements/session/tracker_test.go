@@ -36,11 +36,15 @@ func TestAnUncertainRoleIsUnknown(t *testing.T) {
 		"two texts of one hash": {[]string{"set role 'a'", "set role 'b'"}, probe.SessionRequest{Hash: 1}},
 		"a partial failure":     {[]string{"set role a; commit; select 1"}, probe.SessionRequest{Hash: 1, Several: true, Failed: true}},
 	} {
-		tracker, r := newTracker(), tt.result
+		tracker := newTracker()
+		r := tt.result
 		for _, text := range tt.texts {
 			tracker.send(1, text)
 		}
-		r.ID, r.Protocol, r.Connection, r.Idle = "a", probe.ProtocolPostgres, 1, true
+		r.ID = "a"
+		r.Protocol = probe.ProtocolPostgres
+		r.Connection = 1
+		r.Idle = true
 		tracker.Finish(&r)
 		require.Equal(t, record.UnknownRole, tracker.records.Settings("a", 1, netip.AddrPort{}).Role, name)
 	}
@@ -68,13 +72,15 @@ func FuzzDecodingRevealsNoLiteral(f *testing.F) {
 	for _, value := range []string{"錦", "密'", "中\\", "𠀀`"} {
 		f.Add(value, uint8(30))
 	}
+
 	f.Fuzz(func(t *testing.T, value string, cut uint8) {
 		value = strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(strings.ToValidUTF8(value, ""))
 		text := []byte("select `客户`, '" + value + " secret', '" + value + "', ' secret 密'")
 		encoded, err := simplifiedchinese.GB18030.NewEncoder().Bytes(text)
 		require.NoError(t, err)
 		for _, sent := range [][]byte{text, encoded} {
-			whole, head := decode("GBK", sent, false), decode("GBK", sent[:int(cut)%len(sent)], true)
+			whole := decode("GBK", sent, false)
+			head := decode("GBK", sent[:int(cut)%len(sent)], true)
 			require.NotContains(t, string(sqltext.AppendNormalized(nil, sqltext.MySQL|sqltext.Complete, whole, 1024)), "secret")
 			require.NotContains(t, string(sqltext.AppendNormalized(nil, sqltext.MySQL, head, 1024)), "secret")
 		}

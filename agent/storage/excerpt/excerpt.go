@@ -98,7 +98,8 @@ func changesOf(points []trend.Summary, texts map[string]string) []*agentpb.Recor
 		for _, c := range points[i].Changes {
 			seen[c.Kind]++
 			if seen[c.Kind] <= changesPerKind/2 || totals[c.Kind]-seen[c.Kind] < changesPerKind/2 {
-				all = append(all, &agentpb.RecordedChange{Time: timestamppb.New(c.Time), Kind: string(c.Kind), Detail: detailText(c, texts)})
+				all = append(all,
+					&agentpb.RecordedChange{Time: timestamppb.New(c.Time), Kind: string(c.Kind), Detail: detailText(c, texts)})
 			}
 		}
 	}

@@ -28,14 +28,17 @@ const (
 	DefaultMiB = 1152
 	// Each round stores new and ended incidents, and every flushRounds also the steps. With the step in progress, a
 	// kill loses less than a minute.
-	roundInterval, flushRounds = 5 * time.Second, 9
+	roundInterval = 5 * time.Second
+	flushRounds   = 9
 	// slowRound is when a round counts as stuck, and stopTimeout how long the agent's exit waits for the last one.
-	slowRound, stopTimeout = time.Minute, 3 * time.Second
+	slowRound   = time.Minute
+	stopTimeout = 3 * time.Second
 	// reportCorruptFor is how long a corrupt file is reported.
 	reportCorruptFor = time.Hour
 	// maxReaders limits the memory for stored steps, and maxSearches that for searches of records. They are apart, so that
 	// no diagnosis waits for a long search.
-	maxReaders, maxSearches = 2, 2
+	maxReaders  = 2
+	maxSearches = 2
 )
 
 // Config holds the settings and the sources of an Archive.
@@ -100,7 +103,9 @@ func (a *Archive) Run(ctx context.Context) {
 			a.setFailure(os.RemoveAll(filepath.Dir(a.disk.root)))
 			return
 		}
-		w, ticker := newWriter(a), time.NewTicker(roundInterval)
+
+		w := newWriter(a)
+		ticker := time.NewTicker(roundInterval)
 		defer ticker.Stop()
 		for n := 0; ctx.Err() == nil; n++ {
 			w.round(time.Now(), n%flushRounds == 0)
@@ -161,6 +166,7 @@ func (a *Archive) Identities() []trendbook.Identity {
 		x.NoText = x.NoText || a.cfg.NoText && (x.Owner.Policy == "" || !a.cfg.PoliciesShowTexts)
 		byKey[x.Key] = x
 	}
+
 	newestFirst := func(x, y trendbook.Identity) int { return y.Last.Compare(x.Last) }
 	inMemory := a.cfg.Book.Identities()
 	slices.SortFunc(inMemory, newestFirst)
@@ -172,6 +178,7 @@ func (a *Archive) Identities() []trendbook.Identity {
 		all = append(all, x)
 		delete(byKey, x.Key)
 	}
+
 	all = append(all, slices.SortedFunc(maps.Values(byKey), newestFirst)...)
 	for i, x := range all {
 		if last, ok := a.hidden.Load(x.Key); ok && x.Last.Equal(last.(time.Time)) {

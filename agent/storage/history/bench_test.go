@@ -31,28 +31,52 @@ type workload struct {
 func (w *workload) snapshot(now time.Time, instances int) *state.Snapshot {
 	some := func() time.Duration { return time.Duration(w.random.Int64N(1e9)) }
 	for i := range w.digests {
-		d, calls := &w.digests[i], 1+w.random.Uint64N(5000)
+		d := &w.digests[i]
+		calls := 1 + w.random.Uint64N(5000)
 		if d.ID == "" {
-			d.ID, d.Text = hashOf(fmt.Sprint(i)), strings.Repeat("column, ", 38)
+			d.ID = hashOf(fmt.Sprint(i))
+			d.Text = strings.Repeat("column, ", 38)
 		}
+
 		t := state.TimeSplit{CPU: some(), RunQueue: some(), Disk: some(), Asleep: some(), Queued: some(), DiskReadBytes: calls << 13}
-		d.Time, d.Rows, w.time = d.Time.Plus(t), d.Rows+3*calls, w.time.Plus(t)
+		d.Time = d.Time.Plus(t)
+		d.Rows = d.Rows + 3*calls
+		w.time = w.time.Plus(t)
 		d.Duration = state.Distribution{Count: d.Calls() + calls, Sum: d.Time.Total(), Native: map[int]uint64{-i: d.Calls() + calls}}
-		w.total.Count, w.total.Sum = w.total.Count+calls, w.time.Total()
+		w.total.Count = w.total.Count + calls
+		w.total.Sum = w.time.Total()
 	}
-	in, digests := &w.in, w.digests
-	in.Resources.CPUUsage, in.Resources.MemoryInUseBytes = w.time.CPU, int64(some())
-	in.Operations, in.Sessions = []state.Operation{w.total}, &state.Sessions{}
-	in.Statements = &state.Statements{Digests: digests[:], Time: w.time, Errors: []state.ErrorCount{{Code: "23505", Count: w.total.Count / 999}}}
+
+	in := &w.in
+	digests := w.digests
+	in.Resources.MemoryInUseBytes = int64(some())
+	in.Resources.CPUUsage = w.time.CPU
+	in.Operations = []state.Operation{w.total}
+	in.Sessions = &state.Sessions{}
+	in.Statements = &state.Statements{
+		Digests: digests[:],
+		Time:    w.time,
+		Errors:  []state.ErrorCount{{Code: "23505", Count: w.total.Count / 999}},
+	}
 	in.Statements.Unlisted = &state.Unlisted{Until: now, Digests: make([]state.UnlistedDigest, 120)}
 	for i := range in.Statements.Unlisted.Digests {
-		in.Statements.Unlisted.Digests[i] = state.UnlistedDigest{ID: fmt.Sprint(i), First: now, Calls: 9, Rows: 99, Busy: some(), CPU: some()}
-	}
-	for dimension, names := range map[string]int{"user": 3, "database": 2, "application": 4, "client": 10, "wait": 3} {
-		for i := range names {
-			in.Sessions.Sampled = append(in.Sessions.Sampled, state.NamedLoad{Dimension: dimension, Name: fmt.Sprint(dimension, i), Time: some()})
+		in.Statements.Unlisted.Digests[i] = state.UnlistedDigest{
+			ID:    fmt.Sprint(i),
+			First: now,
+			Calls: 9,
+			Rows:  99,
+			Busy:  some(),
+			CPU:   some(),
 		}
 	}
+
+	for dimension, names := range map[string]int{"user": 3, "database": 2, "application": 4, "client": 10, "wait": 3} {
+		for i := range names {
+			in.Sessions.Sampled = append(in.Sessions.Sampled,
+				state.NamedLoad{Dimension: dimension, Name: fmt.Sprint(dimension, i), Time: some()})
+		}
+	}
+
 	snap := &state.Snapshot{Time: now, Instances: make([]state.InstanceStatus, instances)}
 	for i := range snap.Instances {
 		in.ID = fmt.Sprint("db-", i)
@@ -90,9 +114,11 @@ func (n *node) generate(w *workload, instances int) {
 			n.round(n.now, true)
 		}
 	}
+
 	x := n.Identities()[0]
 	for i, source := 1, os.DirFS(n.disk.dirOf(x.Key)); i < instances; i++ {
-		x.ID, x.Key = fmt.Sprint("db-", i), fmt.Sprint("db-", i)
+		x.ID = fmt.Sprint("db-", i)
+		x.Key = fmt.Sprint("db-", i)
 		require.NoError(n.t, os.CopyFS(n.disk.dirOf(x.Key), source))
 		require.NoError(n.t, n.catalog.save(n.disk.dirOf(x.Key), x))
 	}
@@ -100,12 +126,16 @@ func (n *node) generate(w *workload, instances int) {
 
 // BenchmarkHistory prints one JSON line per result. Run it once, with make bench-history.
 func BenchmarkHistory(b *testing.B) {
-	const instances, measured = 100, 10 * time.Minute
+	const (
+		instances = 100
+		measured  = 10 * time.Minute
+	)
 	report := func(name string, value float64, unit string, goal float64) {
 		fmt.Printf(`{"name":"history/%s","value":%.3g,"unit":%q,"goal":%g,"ok":%t}`+"\n", name, value, unit, goal, value <= goal)
 	}
 	defer syscall.Umask(syscall.Umask(0o077))
-	n, w := newNode(b, b.TempDir()), &workload{random: rand.New(rand.NewPCG(1, 1))}
+	n := newNode(b, b.TempDir())
+	w := &workload{random: rand.New(rand.NewPCG(1, 1))}
 	n.generate(w, instances)
 	report("size", float64(n.diskUsage()>>20), "MiB", 1024)
 	report("start", cpuTime(func() { n.start(n.cfg) }).Seconds(), "CPU s", 1)

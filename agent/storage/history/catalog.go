@@ -62,11 +62,13 @@ func (c *catalog) load(dir string) {
 // save creates or updates the directory of an instance.
 func (c *catalog) save(dir string, x trendbook.Identity) error {
 	old := c.get(dir)
-	x.First, x.Last = cmp.Or(old.First, x.First).UTC(), x.Last.Add(lastStep-1).Truncate(lastStep).UTC()
+	x.First = cmp.Or(old.First, x.First).UTC()
+	x.Last = x.Last.Add(lastStep - 1).Truncate(lastStep).UTC()
 	path := filepath.Join(dir, identityFile)
 	if _, err := os.Stat(path); err == nil && x == old {
 		return nil
 	}
+
 	data, err := json.Marshal(x)
 	if err := errors.Join(err, os.MkdirAll(dir, 0o700)); err != nil {
 		return err
@@ -74,6 +76,7 @@ func (c *catalog) save(dir string, x trendbook.Identity) error {
 	if err := atomicfile.Write(path, data, 0o600); err != nil {
 		return err
 	}
+
 	c.set(dir, x)
 	return nil
 }

@@ -40,13 +40,17 @@ func TestCompatTypedFindings(t *testing.T) {
 
 // The fixture has no steps, because an agent would rebuild a profile that it cannot read from them.
 func TestCompatProfileOfSeveralDays(t *testing.T) {
-	const name, days = "profile-days", 3
+	const (
+		name = "profile-days"
+		days = 3
+	)
 	contract.Fixture(t, name, func(t *testing.T, dir string) {
 		n := newNode(t, stateDir(t, dir, name))
 		for i := range time.Duration(days) {
 			n.now = night.Add(i * day)
 			n.run(5 * time.Minute)
 		}
+
 		n.restart()
 		for _, k := range []kind{secondsFile, minutesFile, stepsFile, textsFile} {
 			files, err := listFiles(n.disk.dirOf(key), k)
@@ -55,6 +59,7 @@ func TestCompatProfileOfSeveralDays(t *testing.T) {
 				require.NoError(t, os.Remove(f.path()))
 			}
 		}
+
 		stored, err := n.storedDays(key, n.now)
 		require.NoError(t, err)
 		n.writeFields(stored)

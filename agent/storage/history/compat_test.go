@@ -94,6 +94,7 @@ func fieldLines(path string, v reflect.Value) (lines []string) {
 	if !v.IsValid() {
 		return nil
 	}
+
 	switch value := v.Interface().(type) {
 	case time.Time:
 		return []string{fmt.Sprintln(path, "time", value.UTC())}
@@ -102,6 +103,7 @@ func fieldLines(path string, v reflect.Value) (lines []string) {
 	case encoding.BinaryMarshaler:
 		return []string{fmt.Sprintln(path, v.Type(), value)}
 	}
+
 	switch v.Kind() {
 	case reflect.Struct:
 		for field, value := range v.Fields() {

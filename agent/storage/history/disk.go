@@ -139,9 +139,11 @@ func (d *disk) write(f file, all records) error {
 	case err != nil:
 		return err
 	}
+
 	if len(present) == len(all) {
 		return nil
 	}
+
 	for _, key := range present {
 		delete(all, key)
 	}
@@ -154,7 +156,9 @@ func checkFree(dir string, percent int) error {
 	if err := unix.Statfs(dir, &s); err != nil {
 		return fmt.Errorf("read the free space of %q: %w", dir, err)
 	}
-	free, reserve := int64(s.Bavail)*s.Bsize, max(journalReserve, int64(s.Blocks)*s.Bsize/100*int64(percent))
+
+	free := int64(s.Bavail) * s.Bsize
+	reserve := max(journalReserve, int64(s.Blocks)*s.Bsize/100*int64(percent))
 	switch {
 	case s.Blocks > 0 && free < reserve:
 		return fmt.Errorf("less than %d MiB is free in %q: free some space, or lower --history-min-free",

@@ -33,8 +33,10 @@ func TestAKillInMidWriteKeepsWhatWasStored(t *testing.T) {
 		}
 		return
 	}
+
 	for seed := range uint64(20) {
-		dir, random := t.TempDir(), rand.New(rand.NewPCG(seed, 0))
+		dir := t.TempDir()
+		random := rand.New(rand.NewPCG(seed, 0))
 		cmd := child(t, dir)
 		out, err := cmd.StdoutPipe()
 		require.NoError(t, err)
@@ -47,6 +49,7 @@ func TestAKillInMidWriteKeepsWhatWasStored(t *testing.T) {
 				require.NoError(t, cmd.Process.Kill())
 			}
 		}
+
 		_ = cmd.Wait() // it was killed
 		n := newNode(t, dir)
 		covered := n.read().covered()
@@ -65,10 +68,12 @@ func TestWritesThatFailAreRepeated(t *testing.T) {
 		require.NoError(t, err, "%s", out)
 		return
 	}
+
 	var original syscall.Rlimit
 	require.NoError(t, syscall.Getrlimit(syscall.RLIMIT_FSIZE, &original))
 	for seed := range uint64(12) {
-		n, random := newNode(t, t.TempDir()), rand.New(rand.NewPCG(seed, 0))
+		n := newNode(t, t.TempDir())
+		random := rand.New(rand.NewPCG(seed, 0))
 		n.run(time.Duration(seed%3) * time.Minute)
 		require.NoError(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: random.Uint64N(8 << 10), Max: original.Max}))
 		n.run(2 * time.Minute)
@@ -95,7 +100,8 @@ func TestNothingIsWrittenBelowTheFreeSpace(t *testing.T) {
 func TestACorruptFileIsReportedAndReplaced(t *testing.T) {
 	original := outage(t, t.TempDir(), time.Minute)
 	for seed := range uint64(36) {
-		n, random := newNode(t, contract.Copy(t, original.cfg.StateDir)), rand.New(rand.NewPCG(seed, 0))
+		n := newNode(t, contract.Copy(t, original.cfg.StateDir))
+		random := rand.New(rand.NewPCG(seed, 0))
 		damaged := []kind{minutesFile, textsFile, incidentsFile}[seed%3]
 		path := fileAt(n.disk.dirOf(key), damaged, night).path()
 		data, err := os.ReadFile(path)
@@ -136,6 +142,7 @@ func TestAHangingDiskBlocksNeitherTheTickNorReadersNorTheExit(t *testing.T) {
 		require.ErrorIs(t, err, ErrUnreadable)
 		require.Len(t, p.Incidents, 2)
 	}
+
 	require.Eventually(t, func() bool { return n.busySince.Load() != nil }, time.Minute, time.Millisecond)
 	n.busySince.Store(new(time.Now().Add(-2 * slowRound)))
 	require.ErrorContains(t, n.Err(), "too slow")

@@ -20,8 +20,9 @@ import (
 
 const (
 	// Small pages waste little space after a record, and growth is the step by which a file grows.
-	pageSize, growth = 1 << 10, 8 << 10
-	bucket           = "records"
+	pageSize = 1 << 10
+	growth   = 8 << 10
+	bucket   = "records"
 	// A seal follows the last page. It has sealMark and the checksum of the pages.
 	sealMark = "seal"
 	sealSize = int64(len(sealMark) + crc32.Size)
@@ -38,6 +39,7 @@ func readFile(path string, visit func(key, value []byte) error) error {
 	if err != nil || pages == 0 {
 		return err
 	}
+
 	return withDB(path, true, func(db *bolt.DB) error {
 		return db.View(func(tx *bolt.Tx) error {
 			if b := tx.Bucket([]byte(bucket)); b != nil {
@@ -57,6 +59,7 @@ func writeFile(path string, all records) error {
 	if err != nil {
 		return err
 	}
+
 	err = withDB(path, false, func(db *bolt.DB) error {
 		db.AllocSize = growth
 		return db.Update(func(tx *bolt.Tx) error {
@@ -108,11 +111,13 @@ func verify(path string) (pages int64, seal []byte, err error) {
 	if err != nil {
 		return 0, nil, err
 	}
+
 	pages = info.Size() / pageSize * pageSize
 	sum := crc32.NewIEEE()
 	if _, err := io.CopyN(sum, f, pages); err != nil {
 		return 0, nil, err
 	}
+
 	seal = sum.Sum([]byte(sealMark))
 	found, err := io.ReadAll(f)
 	// After a power failure, some file systems show an unwritten seal as zeros.

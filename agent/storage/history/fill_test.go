@@ -57,7 +57,8 @@ func (w *writer) fillInstance(x trendbook.Identity, now time.Time, length time.D
 	}
 	step := slices.MaxFunc(steps, func(a, b trend.Summary) int { return cmp.Compare(a.Total.Calls, b.Total.Calls) })
 	step = trend.Merge(slices.Repeat([]trend.Summary{step}, max(1, int(time.Minute/step.Length))), trend.StepDigests)
-	step.Changes, step.Restarts = nil, 0
+	step.Changes = nil
+	step.Restarts = 0
 	b := batch{dir: w.disk.dirOf(x.Key), files: map[file]records{}}
 	for step.Start = steps[0].Start; now.Sub(step.Start) < length; {
 		step.Start = step.Start.Add(-step.Length)
@@ -66,7 +67,8 @@ func (w *writer) fillInstance(x trendbook.Identity, now time.Time, length time.D
 	maps.DeleteFunc(b.files, func(f file, _ records) bool { return f.kind == textsFile }) // it has only their hashes
 	for _, d := range days[:min(1, len(days))] {
 		for range trendbook.ProfileDays - 1 {
-			d.From, d.Until = d.From.Add(-day), d.Until.Add(-day)
+			d.From = d.From.Add(-day)
+			d.Until = d.Until.Add(-day)
 			err = errors.Join(err, b.addDay(d))
 		}
 	}

@@ -13,9 +13,12 @@ const (
 	fineRetention = time.Hour
 	// They are written every fineInterval, when they are older than judgedAfter and so have their findings. They are
 	// written immediately while an incident is younger than onsetPeriod, and at an exit.
-	fineInterval, judgedAfter, onsetPeriod = 5 * time.Minute, time.Minute, 2 * time.Minute
+	fineInterval = 5 * time.Minute
+	judgedAfter  = time.Minute
+	onsetPeriod  = 2 * time.Minute
 	// They are read for refinedBaseline before a period, and for its edges. A short period has only fine steps.
-	refinedBaseline, maxRefinedPeriod = 10 * time.Minute, 20 * time.Minute
+	refinedBaseline  = 10 * time.Minute
+	maxRefinedPeriod = 20 * time.Minute
 )
 
 // addFine adds the fine steps between two times, and returns the end of the last one.

@@ -21,8 +21,9 @@ import (
 var night = time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC)
 
 const (
-	key                  = "shop/orders-0/pg"
-	digestText, lockText = "select * from salaries where id = ?", "lock table salaries"
+	key        = "shop/orders-0/pg"
+	digestText = "select * from salaries where id = ?"
+	lockText   = "lock table salaries"
 )
 
 // node is the history of an agent with one instance, which has ten calls per second.
@@ -46,7 +47,8 @@ func newNode(t testing.TB, dir string) *node {
 func (n *node) start(c Config) {
 	c.Book = trendbook.NewBook()
 	n.monitor = incidents.NewMonitor(c.Book)
-	c.Incidents, c.Resume = n.monitor.Incidents, n.monitor.Resume
+	c.Incidents = n.monitor.Incidents
+	c.Resume = n.monitor.Resume
 	c.Baselines = &n.monitor.Baselines
 	n.writer = newWriter(New(c))
 	n.timeout = time.Hour // a busy machine must not cut reads short
@@ -63,13 +65,17 @@ func (n *node) run(length time.Duration) { n.block(length, "", 0) }
 // block lets so many statements wait for an application.
 func (n *node) block(length time.Duration, application string, waiting int) {
 	for since := n.now; n.now.Sub(since) < length; n.now, n.seconds = n.now.Add(time.Second), n.seconds+1 {
-		in, calls := n.in, uint64(10*n.seconds)
+		in := n.in
+		calls := uint64(10 * n.seconds)
 		in.Operations = []state.Operation{{Name: "select", Count: calls}}
 		in.Statements = &state.Statements{Digests: []state.Digest{{ID: "d", Text: digestText, Duration: state.Distribution{Count: calls}}}}
 
 		in.Sessions = (&state.Sessions{NoText: n.noText})
 		if waiting > 0 {
-			root := state.ChainLink{Session: state.Session{Application: application, Client: application, Text: lockText}, EndCommand: "KILL 7"}
+			root := state.ChainLink{
+				Session:    state.Session{Application: application, Client: application, Text: lockText},
+				EndCommand: "KILL 7",
+			}
 			in.Sessions.Blocking = &state.Blocking{Time: n.now, Waiting: waiting, Longest: n.now.Sub(since), Chain: []state.ChainLink{root}}
 		}
 

@@ -37,6 +37,7 @@ func (n *node) requireOutage() {
 		got = append(got, fmt.Sprint(f.Severity, " ", f.Blocking.Chain[0].Application, " ", f.Until.Sub(f.Since)))
 		require.Contains(n.t, f.Evidence[0], lockText)
 	}
+
 	require.Equal(n.t, []string{"critical payroll 45s", "warning cleanup 20s"}, got)
 	require.Equal(n.t, 63*time.Second, page.Findings[0].Since.Sub(night))
 	require.Equal(n.t, digestText, p.Texts["d"])
@@ -87,11 +88,13 @@ func TestAKillLosesLessThanAMinute(t *testing.T) {
 func TestHistoryFollowsThePodsName(t *testing.T) {
 	n := newNode(t, t.TempDir())
 	for i, id := range []string{"/kubepods/a", key, "/kubepods/b"} {
-		n.in.ID, n.in.MainPID = id, 1+i/2
+		n.in.ID = id
+		n.in.MainPID = 1 + i/2
 
 		n.in.Source = "kubernetes"
 		if id != key {
-			n.in.Source, n.in.Cgroup.Path = "standalone", id
+			n.in.Source = "standalone"
+			n.in.Cgroup.Path = id
 		}
 
 		n.run(61 * time.Second)
@@ -173,6 +176,7 @@ func TestTheSizeLimitDropsTheOldestData(t *testing.T) {
 		n.run(time.Minute)
 		require.LessOrEqual(t, n.diskUsage(), n.cfg.MaxBytes)
 	}
+
 	files, err := listFiles(n.disk.dirOf(key), minutesFile)
 	require.NoError(t, err)
 	require.Less(t, len(files), 20)

@@ -72,11 +72,15 @@ func TestThePeriodsAroundAnIncidentStayAsTheyWere(t *testing.T) {
 
 // periodsOf returns periods that start at several offsets in a step, and those that no compaction to minutes widens.
 func periodsOf(x trendbook.Identity, steps []trend.Summary) (all []Query) {
-	const length, stride = 40 * time.Second, 27 * time.Second
+	const (
+		length = 40 * time.Second
+		stride = 27 * time.Second
+	)
 	end := steps[len(steps)-1].End()
 	for from := steps[0].Start; !from.Add(length).After(end); from = from.Add(stride) {
 		all = append(all, Query{Identity: x, From: from, To: from.Add(length), Past: true})
 	}
+
 	for _, s := range Coarsen(steps, time.Minute) {
 		all = append(all, Query{Identity: x, From: s.Start, To: s.End(), Past: true})
 	}

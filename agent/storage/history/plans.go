@@ -18,7 +18,8 @@ const (
 	// Plans are in the texts files, so that they are hidden and removed with the texts.
 	planPrefix = "plan/"
 	// A plan that is still seen is stored again every planInterval. One that is not is stored after planSettled.
-	planInterval, planSettled = time.Hour, 10 * time.Minute
+	planInterval = time.Hour
+	planSettled  = 10 * time.Minute
 )
 
 func planKey(p *agentpb.ExecutionPlan) string {
@@ -29,7 +30,8 @@ func planKey(p *agentpb.ExecutionPlan) string {
 func (b batch) addPlans(plans []*agentpb.ExecutionPlan, stored map[string]time.Time, now time.Time) (map[string]time.Time, error) {
 	next := map[string]time.Time{}
 	for _, p := range plans {
-		key, seen := planKey(p), p.GetLastSeen().AsTime()
+		key := planKey(p)
+		seen := p.GetLastSeen().AsTime()
 		next[key] = stored[key]
 		if lag := seen.Sub(stored[key]); lag >= planInterval || lag > 0 && now.Sub(seen) >= planSettled {
 			data, err := proto.Marshal(p)
@@ -48,6 +50,7 @@ func (a *Archive) Plans(ctx context.Context, q Query) ([]*agentpb.ExecutionPlan,
 	if q.NoText {
 		return nil, nil
 	}
+
 	return fromDisk(ctx, a, a.readers, func() ([]*agentpb.ExecutionPlan, error) {
 		byKey := map[string]*agentpb.ExecutionPlan{}
 		files, err := listFiles(a.disk.dirOf(q.Key), textsFile)
@@ -62,6 +65,7 @@ func (a *Archive) Plans(ctx context.Context, q Query) ([]*agentpb.ExecutionPlan,
 				return nil
 			}))
 		}
+
 		return slices.SortedFunc(maps.Values(byKey), func(x, y *agentpb.ExecutionPlan) int {
 			return x.GetFirstSeen().AsTime().Compare(y.GetFirstSeen().AsTime())
 		}), err

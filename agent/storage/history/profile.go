@@ -83,7 +83,9 @@ func (w *writer) storeDays(x trendbook.Identity, now time.Time) error {
 	if wait := r.daysDue.Sub(now); !r.done || wait > 0 && wait <= profileInterval {
 		return nil
 	}
-	b, days := batch{dir: w.disk.dirOf(x.Key), files: map[file]records{}}, w.cfg.Book.Days(x.ID)
+
+	b := batch{dir: w.disk.dirOf(x.Key), files: map[file]records{}}
+	days := w.cfg.Book.Days(x.ID)
 	stored := r.daysStored
 	for i, d := range days {
 		if d.Observed > 0 && (d.Until.After(r.daysStored) || i == len(days)-1) {
@@ -93,12 +95,15 @@ func (w *writer) storeDays(x trendbook.Identity, now time.Time) error {
 			stored = d.Until
 		}
 	}
+
 	if len(b.files) == 0 || w.catalog.get(b.dir).Key == "" { // the first step creates the directory
 		return nil
 	}
 	if err := w.writeFiles(b); err != nil {
 		return err
 	}
-	r.daysStored, r.daysDue = stored, now.Add(profileInterval)
+
+	r.daysStored = stored
+	r.daysDue = now.Add(profileInterval)
 	return nil
 }

@@ -18,11 +18,13 @@ const (
 	// readTimeout is shorter than the controller's, so that the user gets what memory has.
 	readTimeout = 6 * time.Second
 	// baseline is how much history before a period is read. With minBaseline in memory, a recent period needs no disk.
-	baseline, minBaseline = 5 * time.Hour, time.Hour
+	baseline    = 5 * time.Hour
+	minBaseline = time.Hour
 	// maxFinePeriod is the longest period that is returned in minutes.
 	maxFinePeriod = 6 * time.Hour
 	// These limit the memory for an instance whose top statements never repeat, or whose findings keep returning.
-	maxTexts, maxIncidents = 10000, 1000
+	maxTexts     = 10000
+	maxIncidents = 1000
 )
 
 // ErrUnreadable accompanies a result that may lack stored data.
@@ -91,11 +93,17 @@ type Period struct {
 func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 	fine := a.cfg.Book.Since(q.ID, time.Time{})
 	h, _ := a.cfg.Book.History(q.ID) // it is empty if only the disk knows the instance
-	h.Key, h.ID, h.Name, h.Engine, h.Owner, h.Rules = q.Key, q.ID, q.Name, q.Engine, q.Owner, q.Rules
+	h.Key = q.Key
+	h.ID = q.ID
+	h.Name = q.Name
+	h.Engine = q.Engine
+	h.Owner = q.Owner
+	h.Rules = q.Rules
 	recent := len(fine) > 0 && len(h.Points) > 0 && fine[0].Start.Before(q.From) && q.From.Sub(h.Points[0].Start) > minBaseline
 	if q.StepsOnly {
 		recent = len(fine) > 0 && fine[0].Start.Before(q.From)
 	}
+
 	hasWeek := len(h.Days) > 0 && h.Days[len(h.Days)-1].From.Before(q.To)
 	stored, err := fromDisk(ctx, a, a.readers, func() (p Period, err error) {
 		if !recent {
@@ -104,10 +112,12 @@ func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 		if q.StepsOnly {
 			return p, err
 		}
+
 		var daysErr error
 		if !hasWeek {
 			p.Days, daysErr = a.storedDays(q.Key, q.To)
 		}
+
 		widest := q
 		widest.From = q.From.Add(-coarseStep)
 		widest.To = q.To.Add(coarseStep)
@@ -118,6 +128,7 @@ func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 	if len(stored.Days) > 0 {
 		h.Days = stored.Days
 	}
+
 	h.Days = slices.DeleteFunc(h.Days, func(d trendbook.Day) bool { return d.From.Before(q.NotBefore) || d.From.After(q.To) })
 	if len(stored.Points) > 0 {
 		older := slices.DeleteFunc(stored.Points, func(s trend.Summary) bool { return len(fine) > 0 && !s.Start.Before(fine[0].Start) })
@@ -125,6 +136,7 @@ func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 		maps.Copy(stored.Texts, h.Texts)
 		h.Texts = stored.Texts
 	}
+
 	h.Points = slices.DeleteFunc(h.Points, func(s trend.Summary) bool { return s.Start.Before(q.NotBefore) })
 	fitted := q
 	fitted.From, fitted.To = q.fit(h.Points)
@@ -134,8 +146,10 @@ func (a *Archive) Read(ctx context.Context, q Query) (Period, error) {
 		h.Baseline = kept
 	}
 	if c := &h.Current; c.Start.Before(q.NotBefore) || c.End().Before(fitted.From) || q.Past {
-		h.Current, h.Blocking = trend.Summary{}, nil
+		h.Current = trend.Summary{}
+		h.Blocking = nil
 	}
+
 	if q.NoText {
 		h = h.WithoutTexts()
 	}
@@ -183,10 +197,12 @@ func (a *Archive) storedSteps(q Query) (h trendbook.History, err error) {
 	if q.StepsOnly {
 		from = q.From.Add(-coarseStep)
 	}
+
 	h.Points, err = a.stepsBetween(q.Key, from, q.To, q.To.Sub(q.From) > maxFinePeriod)
 	refined, refineErr := a.refine(q, h.Points)
 	files, listErr := a.filesBetween(q.Key, from, q.To, textsFile)
-	h.Points, err = refined, cmp.Or(err, refineErr, listErr)
+	h.Points = refined
+	err = cmp.Or(err, refineErr, listErr)
 	h.Texts = map[string]string{}
 	for _, f := range files {
 		err = cmp.Or(err, a.disk.read(f, func(key, value []byte) error {
@@ -196,6 +212,7 @@ func (a *Archive) storedSteps(q Query) (h trendbook.History, err error) {
 			return nil
 		}))
 	}
+
 	for i := range h.Points {
 		h.Points[i].Sessions = h.Points[i].Sessions.MapTexts(func(hash string) string { return h.Texts[hash] })
 	}
@@ -205,10 +222,12 @@ func (a *Archive) storedSteps(q Query) (h trendbook.History, err error) {
 // storedIncidents returns the latest version of the incidents that may overlap the period. It also reads the
 // days after the period, which have the end of a long incident.
 func (a *Archive) storedIncidents(q Query) ([]incidents.Incident, error) {
-	byID, found := map[string]incidents.Incident{}, false
+	byID := map[string]incidents.Incident{}
+	found := false
 	visit := eachIncident(func(in incidents.Incident) {
 		if in.Since.Before(q.To) && !in.Seen.Before(q.From) {
-			byID[in.ID()], found = in.Interrupted(), true
+			byID[in.ID()] = in.Interrupted()
+			found = true
 		}
 		if len(byID) > maxIncidents {
 			for _, minor := range incidents.Worst(slices.Collect(maps.Values(byID)), len(byID))[maxIncidents/2:] {
@@ -234,12 +253,14 @@ func (a *Archive) withRecent(q Query, stored []incidents.Incident) []incidents.I
 	for _, in := range stored {
 		latest[in.ID()] = in
 	}
+
 	for _, in := range a.cfg.Incidents(q.Key) {
 		if q.NoText {
 			in = in.WithoutTexts()
 		}
 		latest[in.ID()] = in
 	}
+
 	maps.DeleteFunc(latest, func(_ string, in incidents.Incident) bool {
 		return in.Since.Before(q.NotBefore) || !in.Since.Before(q.To) || !in.Until.IsZero() && !in.Until.After(q.From)
 	})

@@ -19,7 +19,8 @@ func TestRecordedIncidentsContinueAfterARestart(t *testing.T) {
 	for _, pod := range []string{"dropped-index-0", "new-report-0", "n-plus-one-0", "redis-keys-0"} {
 		for name, stop := range stops {
 			t.Run(pod+"/"+name, func(t *testing.T) {
-				n, snapshots := newNode(t, t.TempDir()), snapshotsOf(ticks, pod)
+				n := newNode(t, t.TempDir())
+				snapshots := snapshotsOf(ticks, pod)
 				before := n.play(snapshots, 0)
 				require.NotEmpty(t, before)
 				stop(n)
@@ -50,6 +51,7 @@ func (n *node) play(snapshots []state.Snapshot, delay time.Duration) (active []s
 		n.monitor.Update(n.t.Context(), &s)
 		n.round(n.now, false)
 	}
+
 	for _, in := range incidents.WithoutEffects(n.monitor.Incidents(n.Identities()[0].Key)) {
 		if in.Until.IsZero() {
 			active = append(active, in.ID())

@@ -18,7 +18,8 @@ const (
 	// restoreBudget is the part of a round for restoring baselines. A full node takes several rounds.
 	restoreBudget = time.Second
 	// Restored steps are merged into restoredStep, except for those of the last restoredMinutes.
-	restoredStep, restoredMinutes = 5 * time.Minute, 10 * time.Minute
+	restoredStep    = 5 * time.Minute
+	restoredMinutes = 10 * time.Minute
 )
 
 // stay is one history in memory. An instance that returns after a long absence has a new one.
@@ -50,10 +51,13 @@ func (w *writer) restore(inMemory []trendbook.Identity) (err error) {
 			if w.cfg.Resume != nil {
 				w.cfg.Resume(x, recent)
 			}
-			r = &restoration{hasIncident: slices.ContainsFunc(recent, func(in incidents.Incident) bool { return in.CanContinueAt(x.First) })}
+			r = &restoration{
+				hasIncident: slices.ContainsFunc(recent, func(in incidents.Incident) bool { return in.CanContinueAt(x.First) }),
+			}
 			r.baseline, readErr = w.resumeBaseline(x)
 			err = cmp.Or(err, readErr)
 		}
+
 		w.restorations[stayOf(x)] = r
 		switch {
 		case r.done:
@@ -63,6 +67,7 @@ func (w *writer) restore(inMemory []trendbook.Identity) (err error) {
 			waiting = append(waiting, x)
 		}
 	}
+
 	start := time.Now()
 	for _, x := range waiting {
 		readErr := w.restoreBaseline(x)
@@ -72,6 +77,7 @@ func (w *writer) restore(inMemory []trendbook.Identity) (err error) {
 			break
 		}
 	}
+
 	if errors.Is(err, errCorrupt) {
 		return nil // the disk reports it
 	}
@@ -84,18 +90,21 @@ func (a *Archive) restoreBaseline(x trendbook.Identity) error {
 	if err := cmp.Or(err, daysErr); err != nil {
 		return err
 	}
+
 	steps := slices.DeleteFunc(h.Points, func(s trend.Summary) bool { return s.End().After(x.First) })
 	recent := len(steps)
 	for recent > 0 && x.First.Sub(steps[recent-1].End()) < restoredMinutes {
 		recent--
 	}
+
 	a.cfg.Book.Restore(x.ID, append(Coarsen(steps[:recent], restoredStep), steps[recent:]...), days)
 	return nil
 }
 
 // recentIncidents returns the incidents that the previous agent would still report.
 func (a *Archive) recentIncidents(x trendbook.Identity) (_ []incidents.Incident, err error) {
-	dir, from := a.disk.dirOf(x.Key), x.First.Add(-incidents.Retention)
+	dir := a.disk.dirOf(x.Key)
+	from := x.First.Add(-incidents.Retention)
 	byID := map[string]incidents.Incident{}
 	for _, f := range slices.Compact([]file{fileAt(dir, incidentsFile, from), fileAt(dir, incidentsFile, x.First)}) {
 		err = cmp.Or(err, a.disk.read(f, eachIncident(func(in incidents.Incident) {
@@ -107,6 +116,7 @@ func (a *Archive) recentIncidents(x trendbook.Identity) (_ []incidents.Incident,
 		if len(byID) == 0 || x.NoText {
 			continue
 		}
+
 		err = cmp.Or(err, a.disk.read(fileAt(dir, textsFile, f.start), eachIncident(func(in incidents.Incident) {
 			if plain, ok := byID[in.ID()]; ok && plain.Seen.Equal(in.Seen) {
 				byID[in.ID()] = in.Stored(plain.WithoutTexts())

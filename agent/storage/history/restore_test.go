@@ -34,6 +34,7 @@ func TestARestartDoesNotSplitAnIncident(t *testing.T) {
 				stop(n)
 				n.now = n.now.Add(down)
 			}
+
 			n.block(20*time.Second, "payroll", 1)
 			require.Len(t, n.findings(), 1)
 			require.WithinDuration(t, since, n.findings()[0].Since, 0)

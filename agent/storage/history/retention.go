@@ -19,10 +19,12 @@ const (
 	// otherwise lose its history.
 	clockTrust = 30 * time.Minute
 	// Removal starts at highPercent of the size limit, which leaves space for the next write, and ends at lowPercent.
-	highPercent, lowPercent = 95, 90
+	highPercent = 95
+	lowPercent  = 90
 	// Below MinFreePercent, new data replaces old data, because the kubelet's image collection keeps many nodes
 	// just under 20% free. Writing stops at stopPercent of that setting.
-	stopPercent, minFrozen = 60, 64 << 20
+	stopPercent = 60
+	minFrozen   = 64 << 20
 	// dirSize is the space for a directory and its identity file.
 	dirSize = 2 * blockSize
 )
@@ -58,7 +60,8 @@ func (r *retention) enforce(now time.Time, mayWrite bool) error {
 	}
 	r.scanned = now
 	files, err := r.scan()
-	trusted, shrink := now.Sub(r.steadySince) >= clockTrust, r.above(highPercent)
+	trusted := now.Sub(r.steadySince) >= clockTrust
+	shrink := r.above(highPercent)
 	encoder := &stepEncoder{}
 	for _, f := range files {
 		switch age := now.Sub(f.end()); {
@@ -111,6 +114,7 @@ func (r *retention) merge(minutes file, e *stepEncoder) error {
 	if err := r.disk.read(minutes, d.visit); err != nil && !errors.Is(err, errCorrupt) {
 		return err
 	}
+
 	steps, err := e.encode(Coarsen(fillGaps(nil, d.steps), coarseStep))
 	if err != nil {
 		return err

@@ -21,9 +21,10 @@ import (
 // compressed as one. The type definitions, which are larger than a step, are a record of their own that sorts first.
 // Each record starts with the hash of its definitions, so that releases can share a file.
 const (
-	typesPrefix, stepPrefix = "d", "s"
-	hashLength              = 16
-	maxStepBytes            = 2 << 20
+	typesPrefix  = "d"
+	stepPrefix   = "s"
+	hashLength   = 16
+	maxStepBytes = 2 << 20
 	// stepsPerRecord is small, because bbolt wastes space when it copies large records.
 	stepsPerRecord = 3
 )
@@ -70,6 +71,7 @@ func (e *stepEncoder) encode(steps []trend.Summary) (records, error) {
 		}
 		e.types = bytes.Clone(e.buffer.Bytes())
 	}
+
 	types := hashOf(string(e.types))
 	all := records{typesPrefix + types: e.types}
 	for part := range slices.Chunk(steps, stepsPerRecord) {
@@ -111,6 +113,7 @@ func (d *stepDecoder) visit(key, value []byte) (err error) {
 	} else if string(key) >= stepKey(d.firstRecord) && string(key) < stepKey(d.to) {
 		err = d.decode(value)
 	}
+
 	if err != nil {
 		return fmt.Errorf("%w: %v", errCorrupt, err)
 	}
@@ -143,20 +146,25 @@ func (d *stepDecoder) decode(value []byte) (err error) {
 // Coarsen merges the steps that start in the same period of the clock. It never merges across a gap.
 func Coarsen(steps []trend.Summary, period time.Duration) (merged []trend.Summary) {
 	for len(steps) > 0 {
-		n, end := 1, steps[0].Start.Truncate(period).Add(period)
+		n := 1
+		end := steps[0].Start.Truncate(period).Add(period)
 		for n < len(steps) && steps[n].Start.Before(end) && steps[n].Start.Equal(steps[n-1].End()) {
 			n++
 		}
+
 		step := trend.Merge(steps[:n], trend.StepDigests)
 		step.Sessions.Senders = nil // incidents have the sender
 		for i := range step.Digests {
 			// The earlier calls matter only for a statement that was faster, and so perhaps not listed.
 			d := &step.Digests[i]
 			if before := (trend.Counts{Calls: d.BeforeCalls, Busy: d.BeforeBusy}); d.Calls > 0 && d.Mean() < 2*before.Mean() {
-				d.BeforeCalls, d.BeforeBusy = 0, 0
+				d.BeforeCalls = 0
+				d.BeforeBusy = 0
 			}
 		}
-		merged, steps = append(merged, step), steps[n:]
+
+		merged = append(merged, step)
+		steps = steps[n:]
 	}
 	return merged
 }

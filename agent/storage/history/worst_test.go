@@ -77,7 +77,8 @@ func TestAStoppedServerHasAnIncidentOfThatLength(t *testing.T) {
 		require.WithinDuration(t, since, all[0].Since, 0)
 		require.Equal(t, stopped, all[0].Until.Sub(all[0].Since))
 
-		inside, _ := s.page(t, Query{Identity: s.Identities()[0], From: since.Add(10 * time.Second), To: since.Add(40 * time.Second), Past: true})
+		inside, _ := s.page(t,
+			Query{Identity: s.Identities()[0], From: since.Add(10 * time.Second), To: since.Add(40 * time.Second), Past: true})
 		require.Equal(t, explain.Critical, inside.Findings[0].Severity)
 		require.Regexp(t, `diagnose --at \S+ --since 4m shows the whole incident`, inside.Findings[0].Evidence[0])
 	}

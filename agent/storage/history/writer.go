@@ -52,7 +52,8 @@ func (w *writer) round(now time.Time, flush bool) {
 	low := checkFree(w.cfg.StateDir, w.cfg.MinFreePercent) != nil
 	w.retention.freeze(low)
 	err = cmp.Or(err, w.storeRecords(now, full != nil, low))
-	identities, inMemory := w.cfg.Book.Identities(), map[string]bool{}
+	identities := w.cfg.Book.Identities()
+	inMemory := map[string]bool{}
 	for _, x := range identities {
 		inMemory[x.ID] = true
 	}
@@ -101,6 +102,7 @@ func (w *writer) removeTexts(x trendbook.Identity) error {
 	if stored.NoText {
 		return nil
 	}
+
 	files, err := listFiles(dir, textsFile)
 	for _, f := range files {
 		err = errors.Join(err, w.disk.remove(f))
@@ -168,7 +170,8 @@ func (w *writer) store(x trendbook.Identity, now time.Time, flush bool) error {
 			if err := b.addStep(&w.encoder, m, texts); err != nil {
 				return err
 			}
-			next.start, next.end = m.Start, m.End()
+			next.start = m.Start
+			next.end = m.End()
 		}
 	}
 	if err := w.commit(x, b); err != nil {
@@ -234,6 +237,7 @@ func (b batch) addSteps(k kind, e *stepEncoder, steps []trend.Summary, texts map
 			return hashOf(text)
 		})
 	}
+
 	encoded, err := e.encode(steps)
 	b.add(k, steps[0].Start, encoded)
 	return err

@@ -91,7 +91,8 @@ func categoryOf(r *record.Record) category {
 
 const (
 	// A change is routine once its user has run it maxRepeats times within repeatPeriod.
-	maxRepeats, repeatPeriod = 100, 24 * time.Hour
+	maxRepeats   = 100
+	repeatPeriod = 24 * time.Hour
 	// maxRemembered limits the changes and the temporary tables that are remembered of an instance, in each of two generations.
 	maxRemembered = 512
 )

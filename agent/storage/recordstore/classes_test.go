@@ -40,7 +40,8 @@ func TestEachSearchHasOnlyItsOwnRecordsAndGaps(t *testing.T) {
 		{&agentpb.RecordFilter{Table: "mooring.heartbeat"}, 1, 0},
 		{&agentpb.RecordFilter{Rule: "cards,other"}, 1, 0},
 	} {
-		found, err := s.Search(t.Context(), Query{Key: "a", Since: now.Add(-time.Minute), Until: now.Add(time.Minute), Filter: c.filter, Limit: 9})
+		found, err := s.Search(t.Context(),
+			Query{Key: "a", Since: now.Add(-time.Minute), Until: now.Add(time.Minute), Filter: c.filter, Limit: 9})
 		require.NoError(t, err)
 		require.Len(t, found.Records, c.matched, c.filter)
 		require.Len(t, found.Gaps, c.gaps, c.filter)
@@ -55,7 +56,8 @@ func TestAFailedPrepareWithoutATextMayConcernAnyTable(t *testing.T) {
 		require.NoError(t, s.Flush(Round{Now: now}))
 
 		filter := &agentpb.RecordFilter{Table: "cards"}
-		found, err := s.Search(t.Context(), Query{Key: "a", Since: now.Add(-time.Minute), Until: now.Add(time.Minute), Filter: filter, Limit: 9})
+		found, err := s.Search(t.Context(),
+			Query{Key: "a", Since: now.Add(-time.Minute), Until: now.Add(time.Minute), Filter: filter, Limit: 9})
 		require.NoError(t, err)
 		require.Len(t, found.Gaps, gaps, code)
 	}

@@ -23,6 +23,7 @@ func TestMain(m *testing.M) {
 		m.Run()
 		return
 	}
+
 	mib, err := strconv.ParseFloat(args[1], 64)
 	if err == nil {
 		err = fill(args[0], int64(mib*(1<<20)), args[2:])
@@ -42,8 +43,14 @@ func ormStatements(random *rand.Rand) (all []record.Record) {
 		text += fmt.Sprintf(" from entity_%d t join entity_%d u on u.id = t.owner where t.id = ?", i%150, random.IntN(150))
 
 		all = append(all, record.Record{
-			Kind: record.KindSlow, Class: record.KindRead, Operation: "select", Digest: fmt.Sprintf("%016x", random.Uint64()), Statement: text,
-			Tables: sqltext.UsesOf(sqltext.PostgreSQL, text), Tags: state.Tags(fmt.Sprint("route=/r", i%40)), Database: "shop",
+			Kind:      record.KindSlow,
+			Class:     record.KindRead,
+			Operation: "select",
+			Digest:    fmt.Sprintf("%016x", random.Uint64()),
+			Statement: text,
+			Tables:    sqltext.UsesOf(sqltext.PostgreSQL, text),
+			Tags:      state.Tags(fmt.Sprint("route=/r", i%40)),
+			Database:  "shop",
 		})
 	}
 	return all
@@ -52,13 +59,17 @@ func ormStatements(random *rand.Rand) (all []record.Record) {
 // fill gives each instance the same records of 300 clients, each with a trace context. They are written as by an agent with
 // the default limit. They start 15 minutes ago, and ten of them share each time.
 func fill(root string, bytes int64, keys []string) error {
-	const defaultBytes, perRound = 512 << 20, 500
+	const (
+		defaultBytes = 512 << 20
+		perRound     = 500
+	)
 
 	random := rand.New(rand.NewPCG(1, 2))
 	statements := ormStatements(random)
 	popular := rand.NewZipf(random, 1.3, 2, uint64(len(statements)-1))
 
-	s, first := New(root, defaultBytes), keys[0]
+	s := New(root, defaultBytes)
+	first := keys[0]
 	now := time.Now().Add(-15 * time.Minute)
 	for s.used[s.dirOf(first)].total() < bytes {
 		for i := range perRound {
@@ -66,11 +77,16 @@ func fill(root string, bytes int64, keys []string) error {
 				now = now.Add(time.Millisecond)
 			}
 
-			r, client := statements[popular.Uint64()], random.IntN(300)
-			r.Time, r.DurationSeconds, r.Rows = now, 0.1+random.ExpFloat64(), random.Uint64N(1000)
-			r.CPUSeconds, r.FirstByteSeconds = r.DurationSeconds*random.Float64(), r.DurationSeconds
+			r := statements[popular.Uint64()]
+			client := random.IntN(300)
+			r.Time = now
+			r.DurationSeconds = 0.1 + random.ExpFloat64()
+			r.Rows = random.Uint64N(1000)
+			r.CPUSeconds = r.DurationSeconds * random.Float64()
+			r.FirstByteSeconds = r.DurationSeconds
 			r.AsleepSeconds = r.DurationSeconds - r.CPUSeconds
-			r.User, r.Client = fmt.Sprint("user", client%5), fmt.Sprintf("10.0.%d.%d:%d", client/200, client%200, 30000+random.IntN(30000))
+			r.User = fmt.Sprint("user", client%5)
+			r.Client = fmt.Sprintf("10.0.%d.%d:%d", client/200, client%200, 30000+random.IntN(30000))
 			r.Traceparent = fmt.Sprintf("00-%016x%016x-%016x-01", random.Uint64(), random.Uint64(), random.Uint64())
 			s.Keep(first, r)
 		}

@@ -40,7 +40,6 @@ func (s *Store) Flush(r Round) error {
 	s.mu.Unlock()
 
 	shrinkErr := s.shrink(r.Low)
-
 	return errors.Join(writeErr, shrinkErr, scanErr, hideErr)
 }
 

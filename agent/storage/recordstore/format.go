@@ -25,8 +25,9 @@ const (
 
 const (
 	// A stored trace context has the trace ID, the span ID and the flags. Its version is always 00.
-	traceIDBytes, spanIDBytes = 16, 8
-	traceBytes                = traceIDBytes + spanIDBytes + 1
+	traceIDBytes = 16
+	spanIDBytes  = 8
+	traceBytes   = traceIDBytes + spanIDBytes + 1
 )
 
 func appendEntry(dst []byte, kind byte, content []byte) []byte {
@@ -135,7 +136,16 @@ func (d decoder) statement(pool *stringPool) statement {
 	var f [8]string
 	d.strings(pool, f[:])
 
-	s := statement{kind: f[0], class: f[1], digest: f[2], operation: f[3], code: f[4], reason: f[5], tags: state.Tags(f[6]), rules: record.Names(f[7])}
+	s := statement{
+		kind:      f[0],
+		class:     f[1],
+		digest:    f[2],
+		operation: f[3],
+		code:      f[4],
+		reason:    f[5],
+		tags:      state.Tags(f[6]),
+		rules:     record.Names(f[7]),
+	}
 	s.text = d.number()
 	s.drops = d.number() != 0
 	return s
@@ -201,6 +211,7 @@ func appendRecord(dst []byte, r *record.Record, start int64, statement, session 
 	if digits, ok := strings.CutPrefix(r.Traceparent, "00-"); ok {
 		trace, _ = hex.DecodeString(strings.ReplaceAll(digits, "-", "")) // a reader checks the length
 	}
+
 	_, port := splitPort(r.Client)
 	_, proxyPort := splitPort(r.Proxy)
 	dst = append(appendNumbers(dst, uint64(len(trace))), trace...)
@@ -233,14 +244,19 @@ func (h head) record(s *statement, who *session, t text) record.Record {
 	d := h.rest
 	if trace := d.bytes(); len(trace) == traceBytes {
 		digits := hex.EncodeToString(trace)
-		const span, flags = 2 * traceIDBytes, 2 * (traceIDBytes + spanIDBytes)
+		const (
+			span  = 2 * traceIDBytes
+			flags = 2 * (traceIDBytes + spanIDBytes)
+		)
 		r.Traceparent = "00-" + digits[:span] + "-" + digits[span:flags] + "-" + digits[flags:]
 	}
+
 	r.Client = joinPort(who.client, d.number())
 	r.Proxy = joinPort(who.proxy, d.number())
 	for _, n := range []*uint64{&r.Rows, &r.RequestBytes, &r.ResponseBytes, &r.DiskReadBytes} {
 		*n = d.number()
 	}
+
 	r.Statements = uint32(d.number())
 	r.Abandoned = d.number() != 0
 	for _, seconds := range timesOf(&r) {

@@ -115,9 +115,11 @@ func payloads(file []byte) iter.Seq[[]byte] {
 			case intact:
 				rest = rest[frameHeader+len(payload):]
 			case budget < 0:
-				payload, rest = nil, nil
+				payload = nil
+				rest = nil
 			default:
-				payload, rest = nil, afterDamage(rest)
+				payload = nil
+				rest = afterDamage(rest)
 			}
 
 			if !yield(payload) {

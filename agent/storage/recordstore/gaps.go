@@ -39,7 +39,12 @@ func (in *instance) miss(g Gap) {
 
 func (g *Gap) record() *record.Record {
 	return &record.Record{
-		Kind: record.KindGap, Class: g.Kind, Reason: g.Reason, Rows: g.Count, Time: g.Until, DurationSeconds: g.Until.Sub(g.Since).Seconds(),
+		Kind:            record.KindGap,
+		Class:           g.Kind,
+		Reason:          g.Reason,
+		Rows:            g.Count,
+		Time:            g.Until,
+		DurationSeconds: g.Until.Sub(g.Since).Seconds(),
 	}
 }
 

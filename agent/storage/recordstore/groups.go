@@ -17,9 +17,11 @@ import (
 
 const (
 	// These limit the groups of a search, and the bytes of their keys. Further keys share one group.
-	maxGroups, maxKeyBytes = 2000, 1 << 20
+	maxGroups   = 2000
+	maxKeyBytes = 1 << 20
 	// These limit the distinct values that a search remembers, and their bytes.
-	maxValues, maxValueBytes = maxGroups * agentpb.MaxDimensions, 2 << 20
+	maxValues     = maxGroups * agentpb.MaxDimensions
+	maxValueBytes = 2 << 20
 )
 
 // valueID numbers a value of a dimension from 1. A value beyond the limits has 0.

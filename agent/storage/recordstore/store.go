@@ -19,15 +19,17 @@ const (
 	// An instance uses at most one of minShares parts of the size limit, which bounds the time of a search.
 	minShares = 16
 	// A segment ends at about one of segmentsPerShare parts of that, after segmentSpan, or with maxDefinitions.
-	segmentsPerShare, minSegmentBytes = 128, 32 << 10
-	maxSegmentBytes                   = 1 << 20
-	segmentSpan                       = 24 * time.Hour
-	maxDefinitions                    = 1024
+	segmentsPerShare = 128
+	minSegmentBytes  = 32 << 10
+	maxSegmentBytes  = 1 << 20
+	segmentSpan      = 24 * time.Hour
+	maxDefinitions   = 1024
 	// lateness is how long before its segment's start a record can have ended.
 	lateness = time.Minute
 	// These limit the bytes that wait for the disk: of one category of an instance, and in all. Categories that can
 	// flood get half of the latter.
-	maxPending, maxPendingOfNode = 256 << 10, 8 << 20
+	maxPending       = 256 << 10
+	maxPendingOfNode = 8 << 20
 )
 
 // Store is safe for concurrent use, except that only one goroutine may call Flush.
@@ -172,7 +174,8 @@ func (s *Store) routineAt(dir string) *routine {
 
 // hasRoom reports whether a record may wait for the disk. The slowest ones of a flood still may.
 func (s *Store) hasRoom(in *instance, c category, r *record.Record) bool {
-	own, all := maxPending, maxPendingOfNode
+	own := maxPending
+	all := maxPendingOfNode
 	if open := in.open(c); open != nil && r.DurationSeconds > 2*open.longest {
 		own *= 2
 	} else if !c.isRare() {
@@ -205,9 +208,11 @@ func (s *Store) add(in *instance, c category, r *record.Record, now time.Time) {
 		if start <= in.lastStart && start > in.lastStart-lateness.Microseconds() {
 			start = in.lastStart + 1
 		}
-		x, in.lastStart = &segment{name: name{start, c}, numbers: map[uint64]uint64{}}, start
+		x = &segment{name: name{start, c}, numbers: map[uint64]uint64{}}
+		in.lastStart = start
 		in.segments = append(in.segments, x)
 	}
+
 	before := x.pendingBytes()
 	x.startFrame(&x.records)
 	var text uint64
@@ -215,6 +220,7 @@ func (s *Store) add(in *instance, c category, r *record.Record, now time.Time) {
 		s.scratch = appendStrings(s.scratch[:0], r.Statement, string(r.Tables))
 		text = 1 + s.define(x, &x.texts, textEntry)
 	}
+
 	s.scratch = appendStatement(s.scratch[:0], r, text)
 	statement := s.define(x, &x.records, statementEntry)
 	s.scratch = appendSession(s.scratch[:0], r)

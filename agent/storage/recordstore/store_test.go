@@ -122,12 +122,14 @@ func TestFilters(t *testing.T) {
 	} {
 		assert.Equal(t, []record.Record{full()}, find(t, s, "a", filtered(f)).Records, name)
 	}
+
 	for _, f := range []*agentpb.RecordFilter{
 		{Client: "[fd00::1]:5001"}, {Client: "10.0.0.10"}, {Table: "public.cards"}, {Rule: "card"}, {User: "app", Code: "57014"},
 		{TraceId: strings.Repeat("1", 32)}, {Tags: map[string]string{"route": "/"}},
 	} {
 		assert.Empty(t, find(t, s, "a", filtered(f)).Records, f)
 	}
+
 	before := func(q *Query) { q.Until = start.Add(-time.Second) }
 	assert.Empty(t, find(t, s, "a", before).Records)
 	assert.Len(t, find(t, s, "a", before, func(q *Query) { q.Running = true }).Records, 1)
@@ -144,12 +146,16 @@ func TestOrderAndGroupsAcrossSegments(t *testing.T) {
 	for i, r := range latest.Records {
 		require.Equal(t, start.Add(time.Duration(int(n)-i)*time.Millisecond), r.Time)
 	}
-	slowest := find(t, s, "a", func(q *Query) { q.Slowest, q.Limit = true, 2 })
+	slowest := find(t, s, "a", func(q *Query) {
+		q.Slowest = true
+		q.Limit = 2
+	})
 	require.Equal(t, []record.Record{slowAt(start, 9), full()}, slowest.Records)
 
 	var groups []string
 	for _, g := range find(t, s, "a", func(q *Query) { q.GroupBy = []string{"table", "tag:route"} }).Groups {
-		groups = append(groups, fmt.Sprint(g.GetKeys(), g.GetCount(), g.GetFailed(), g.GetTotal().AsDuration(), g.GetLongest().AsDuration()))
+		groups = append(groups,
+			fmt.Sprint(g.GetKeys(), g.GetCount(), g.GetFailed(), g.GetTotal().AsDuration(), g.GetLongest().AsDuration()))
 	}
 	require.ElementsMatch(t, []string{"[a ] 12001 0 40m9s 9s", "[billing.cards /pay] 1 1 2.5s 2.5s", "[owners /pay] 1 1 2.5s 2.5s"}, groups)
 }
@@ -185,7 +191,13 @@ func TestAFloodPushesOutOnlyItselfAndIsCounted(t *testing.T) {
 
 func TestReadsOfAnAuditedTableDoNotPushOutItsDDL(t *testing.T) {
 	s := New(t.TempDir(), testBytes)
-	alter := record.Record{Time: start, Kind: record.KindDDL, Class: record.KindDDL, Rules: "cards", Statement: "alter table cards add pin int"}
+	alter := record.Record{
+		Time:      start,
+		Kind:      record.KindDDL,
+		Class:     record.KindDDL,
+		Rules:     "cards",
+		Statement: "alter table cards add pin int",
+	}
 	s.Keep("a", alter)
 	for i := range 80_000 {
 		read := slowAt(start.Add(time.Duration(i)*time.Millisecond), 0.2)

@@ -28,6 +28,7 @@ func Write(name string, data []byte, perm fs.FileMode) error {
 	if runtime.GOOS == "windows" {
 		return nil // Windows cannot sync a directory.
 	}
+
 	dir, err := os.Open(filepath.Dir(name))
 	if err != nil {
 		return fmt.Errorf("open directory: %w", err)
@@ -62,6 +63,7 @@ func replace(ops fileOps, temp, name string, data []byte, perm fs.FileMode) erro
 	if err = errors.Join(err, f.Close()); err != nil {
 		return errors.Join(fmt.Errorf("write %s: %w", temp, err), ops.remove(temp))
 	}
+
 	if err := ops.rename(temp, name); err != nil {
 		return errors.Join(fmt.Errorf("replace %s: %w", name, err), ops.remove(temp))
 	}

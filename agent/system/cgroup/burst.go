@@ -31,6 +31,7 @@ func (g *Group) PlanBurst(percent int64, parents bool) ([]Burst, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	own, err := g.fs.readCPULimit(at.dir)
 	if err != nil {
 		return nil, err
@@ -38,20 +39,24 @@ func (g *Group) PlanBurst(percent int64, parents bool) ([]Burst, error) {
 	if percent > 0 && own.quota <= 0 {
 		return nil, errors.New("the instance has no CPU limit to burst above: set one first")
 	}
+
 	scope, over, err := g.enclosing("cpu", at)
 	if err != nil {
 		return nil, err
 	}
+
 	all := append([]location{at}, scope...)
 	if parents && over[0].path != "/" {
 		all = append(all, over[0])
 	}
+
 	var plan []Burst
 	for _, p := range all {
 		limit, err := g.fs.readCPULimit(p.dir)
 		if err != nil {
 			return nil, err
 		}
+
 		has, err := readInt(filepath.Join(p.dir, g.fs.burstFile()))
 		if errors.Is(err, fs.ErrNotExist) && percent > 0 {
 			return nil, fmt.Errorf("this kernel does not support CPU burst (%s requires Linux 5.14)", g.fs.burstFile())

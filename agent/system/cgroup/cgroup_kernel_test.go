@@ -90,6 +90,7 @@ func TestParentsAreRaisedFirstAndLoweredLast(t *testing.T) {
 		put(t, dir+"/memory.max", "268435456")
 		put(t, dir+"/cpu.max", "100000 100000")
 	}
+
 	s := stat(t, g)
 	bigger := Size{CPUMillicores: pointer(2000), MemoryBytes: pointer(512 * mib)}
 	_, err := g.PlanResize(s, bigger)
@@ -291,6 +292,7 @@ func TestProbes(t *testing.T) {
 			require.NoDirExists(t, filepath.Join(root2, probeName))
 		})
 	}
+
 	t.Run("a controller that is not given to the root's children is named", func(t *testing.T) {
 		had := strings.Fields(get(t, root2, "cgroup.subtree_control"))
 		put(t, root2+"/cgroup.subtree_control", "-cpuset")
@@ -309,5 +311,6 @@ func TestABurstIsTakenAwayBeforeALimitBelowIt(t *testing.T) {
 func TestNoWriteOfAResizeBreaksARuleOfTheKernel(t *testing.T) {
 	g := group2(t)
 	startIn(t, 8, child2)
-	anyResizeIsTakenBackAnywhere(t, g, [2][2]string{{parent2 + "/cpu.max", child2 + "/cpu.max"}, {parent2 + "/memory.max", child2 + "/memory.max"}})
+	anyResizeIsTakenBackAnywhere(t, g,
+		[2][2]string{{parent2 + "/cpu.max", child2 + "/cpu.max"}, {parent2 + "/memory.max", child2 + "/memory.max"}})
 }

@@ -30,7 +30,8 @@ func group1(t *testing.T) (*Group, map[string]string) {
 	fs, err := New("/sys/fs/cgroup")
 	require.NoError(t, err)
 	require.Equal(t, 1, fs.Version(), "these tests need cgroup version 1: make test-vm-v1")
-	paths, dirs := map[string]string{}, map[string]string{}
+	paths := map[string]string{}
+	dirs := map[string]string{}
 	for _, c := range controllers1() {
 		parent := filepath.Join("/sys/fs/cgroup", c, "mooring.test")
 		dirs[c] = filepath.Join(parent, "db")
@@ -44,6 +45,7 @@ func group1(t *testing.T) (*Group, map[string]string) {
 			}
 		}
 	}
+
 	delete(paths, "cpuacct") // found on its own
 	g, err := fs.Open(paths)
 	require.NoError(t, err)
@@ -298,6 +300,7 @@ func TestV1Probes(t *testing.T) {
 			t.Log(detail)
 		})
 	}
+
 	left, err := filepath.Glob("/sys/fs/cgroup/*/" + probeName)
 	require.NoError(t, err)
 	require.Empty(t, left)
@@ -321,10 +324,13 @@ func TestV1AnInstanceGetsTheCPUTimeItIsLeft(t *testing.T) {
 		require.NoError(t, err)
 		return held["cpu.stat nr_throttled"]
 	}
-	before, first, begun := stat1(t, g), throttled(), time.Now()
+	before := stat1(t, g)
+	first := throttled()
+	begun := time.Now()
 	require.Eventually(t, func() bool { return throttled() >= first+30 }, time.Minute, often)
 	periods := throttled() - first
-	used, took := stat1(t, g).CPUUsage-before.CPUUsage, time.Since(begun)
+	used := stat1(t, g).CPUUsage - before.CPUUsage
+	took := time.Since(begun)
 	quota := share * float64(time.Duration(period)*time.Microsecond)
 	// A slow machine has fewer throttled periods and uses less CPU time, which breaks neither bound.
 	require.Greater(t, float64(used), 0.9*quota*float64(periods), "a throttled period has used its quota")
@@ -368,6 +374,7 @@ func TestV1ThreadsAndDisksAreLimited(t *testing.T) {
 		require.NoError(t, h.Revert(c))
 		require.Equal(t, before, get(t, f.Path))
 	}
+
 	_, _, _, err = g.HighControl()
 	require.ErrorIs(t, err, errNoHigh)
 }
@@ -376,7 +383,8 @@ func TestV1PageCacheIsTakenAStepAtATime(t *testing.T) {
 	g, dirs := group1(t)
 	file := filepath.Join("/scratch", t.Name()) // on a disk
 	t.Cleanup(func() { require.NoError(t, os.Remove(file)) })
-	out, err := exec.CommandContext(t.Context(), "sh", "-c", `echo $$ > "$0/cgroup.procs" && exec dd if=/dev/zero of="$1" bs=1M count=160 conv=fsync`, dirs["memory"], file).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "sh", "-c",
+		`echo $$ > "$0/cgroup.procs" && exec dd if=/dev/zero of="$1" bs=1M count=160 conv=fsync`, dirs["memory"], file).CombinedOutput()
 	require.NoError(t, err, string(out))
 	before, err := g.Stat()
 	require.NoError(t, err)
@@ -388,6 +396,7 @@ func TestV1PageCacheIsTakenAStepAtATime(t *testing.T) {
 		after, err = g.Stat()
 		require.NoError(t, err)
 	}
+
 	t.Logf("%d of %d MiB were taken", (before.MemoryUsageBytes-after.MemoryUsageBytes)/mib, before.MemoryUsageBytes/mib)
 	require.InDelta(t, 48*mib, before.MemoryUsageBytes-after.MemoryUsageBytes, float64(32*mib), "the rest stays")
 	require.Zero(t, after.MemoryLimitBytes)

@@ -76,9 +76,11 @@ func anyResizeIsTakenBackAnywhere(t *testing.T, g *Group, limits [2][2]string) {
 		put(t, limits[i][0], first)
 		put(t, limits[i][1], first)
 	}
+
 	rapid.Check(t, func(rt *rapid.T) {
 		before := read()
-		plan := resizeOf(t, g, pointer(rapid.Int64Range(100, 4000).Draw(rt, "CPU")), pointer(rapid.Int64Range(128, 2048).Draw(rt, "MiB")*mib))
+		plan := resizeOf(t, g, pointer(rapid.Int64Range(100, 4000).Draw(rt, "CPU")),
+			pointer(rapid.Int64Range(128, 2048).Draw(rt, "MiB")*mib))
 		writes := rapid.IntRange(0, len(plan)+1).Draw(rt, "writes")
 		var done []change.Change
 		for _, file := range plan[:min(writes, len(plan))] {
@@ -87,6 +89,7 @@ func anyResizeIsTakenBackAnywhere(t *testing.T, g *Group, limits [2][2]string) {
 				require.GreaterOrEqual(rt, number(l[0]), number(l[1]), "after %s", file.Path)
 			}
 		}
+
 		if writes <= len(plan) {
 			revert(t, done)
 			require.Equal(rt, before, read())

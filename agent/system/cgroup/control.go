@@ -141,6 +141,7 @@ func checkEffective(dir string, c control, want string) error {
 	if c.effective == "" || want == "" {
 		return nil
 	}
+
 	got, err := readValue(filepath.Join(dir, c.effective))
 	if isMissing(err) {
 		return nil // cgroup v1 rejects such a set on write
@@ -149,7 +150,8 @@ func checkEffective(dir string, c control, want string) error {
 		return err
 	}
 	if !sameList(got, want) {
-		return fmt.Errorf("%s is %q although %q was accepted: a parent cgroup overrides it, or some of these are offline", c.effective, got, want)
+		return fmt.Errorf("%s is %q although %q was accepted: a parent cgroup overrides it, or some of these are offline", c.effective,
+			got, want)
 	}
 	return nil
 }
@@ -177,7 +179,8 @@ func explain(file string, err error) error {
 		meaning = "a cpuset that contains processes cannot be empty"
 	case errors.Is(err, syscall.ERANGE) && cpuset:
 		meaning = "a number exceeds this kernel's maximum"
-	case errors.Is(err, syscall.EINVAL) && file == "memory.memsw.limit_in_bytes", errors.Is(err, syscall.EINVAL) && file == "memory.limit_in_bytes":
+	case errors.Is(err, syscall.EINVAL) && file == "memory.memsw.limit_in_bytes",
+		errors.Is(err, syscall.EINVAL) && file == "memory.limit_in_bytes":
 		meaning = "the memory limit must not exceed the memory+swap limit"
 	case errors.Is(err, syscall.EINVAL) && strings.HasPrefix(file, "cpu."):
 		meaning = "the value is out of range, below the CPU burst, or, on cgroup v1, above the parent's quota or below a child's"

@@ -16,6 +16,7 @@ func checkIOMax(v string) error {
 	if len(f) < 2 || checkDevice(f[0]) != nil {
 		return fmt.Errorf("%q is not a device followed by its limits", v)
 	}
+
 	for _, item := range f[1:] {
 		key, value, _ := strings.Cut(item, "=")
 		n, err := strconv.ParseUint(value, 10, 64)
@@ -33,6 +34,7 @@ func partOfIOMax(content, like string) string {
 	if len(wanted) == 0 {
 		return ""
 	}
+
 	limits := map[string]string{}
 	for line := range strings.Lines(content) {
 		f := strings.Fields(line)
@@ -44,6 +46,7 @@ func partOfIOMax(content, like string) string {
 			limits[key] = value
 		}
 	}
+
 	for i, item := range wanted[1:] {
 		key, _, _ := strings.Cut(item, "=")
 		value, ok := limits[key]

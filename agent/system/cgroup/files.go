@@ -48,6 +48,7 @@ func (h Files) Prepare(c *change.Change) error {
 	if c.Class == change.Freeze && !isFrozenValue(t.file, c.File.New) {
 		return fmt.Errorf("prepare %s: value %q does not freeze", t.path, c.File.New)
 	}
+
 	fd, err := t.open()
 	if err != nil {
 		return fmt.Errorf("prepare %s: %w", t.path, err)
@@ -57,6 +58,7 @@ func (h Files) Prepare(c *change.Change) error {
 	if err != nil {
 		return fmt.Errorf("prepare %s: %w", t.path, explain(t.file, err))
 	}
+
 	if c.Class == change.Freeze {
 		if err := checkNotFrozen(t.file, old); err != nil {
 			return fmt.Errorf("prepare %s: %w", t.path, err)
@@ -65,6 +67,7 @@ func (h Files) Prepare(c *change.Change) error {
 	if was := c.File.Old; was != "" && !t.control.same(old, was) {
 		return fmt.Errorf("prepare %s: the value is %q but was %q at planning time: another program is writing it; retry", t.path, old, was)
 	}
+
 	c.File.Old = old
 	return nil
 }
@@ -104,6 +107,7 @@ func (h Files) Revert(c change.Change) error {
 	if err := t.control.check(c.File.Old); err != nil {
 		return fmt.Errorf("restore %s: no usable value was recorded: %w", t.path, err)
 	}
+
 	old := c.File.Old
 	if h.Yield && c.Class == change.File {
 		now, err := t.read(c.File.New)
@@ -118,6 +122,7 @@ func (h Files) Revert(c change.Change) error {
 			return nil
 		}
 	}
+
 	if err := t.checkRestoredLimit(old); err != nil {
 		return err
 	}
@@ -138,6 +143,7 @@ func Read(c change.FileChange) (string, error) {
 	if control, ok := controlOf(filepath.Base(c.Path)); ok {
 		class = control.class
 	}
+
 	t, err := Files{}.target(change.Change{Class: class, File: &c})
 	if err != nil {
 		return "", err
@@ -145,6 +151,7 @@ func Read(c change.FileChange) (string, error) {
 	if id, err := inode(t.dir); err != nil || id != t.id {
 		return "", errors.Join(ErrGone, err)
 	}
+
 	value, err := t.read(c.New)
 	if err != nil {
 		return "", t.goneOr(err)
@@ -169,10 +176,12 @@ func (Files) target(c change.Change) (target, error) {
 	if c.File == nil {
 		return target{}, fmt.Errorf("change of class %q specifies no file", c.Class)
 	}
+
 	p := c.File.Path
 	if !filepath.IsAbs(p) || filepath.Clean(p) != p || slices.Contains(strings.Split(p, "/"), "..") {
 		return target{}, fmt.Errorf("control file %q is not an absolute and clean path", p)
 	}
+
 	t := target{path: p, dir: filepath.Dir(p), file: filepath.Base(p), id: c.File.CgroupID}
 	control, ok := controlOf(t.file)
 	if !ok {
@@ -181,6 +190,7 @@ func (Files) target(c change.Change) (target, error) {
 	if control.class != c.Class {
 		return target{}, fmt.Errorf("control file %q belongs to class %q, not %q", p, control.class, c.Class)
 	}
+
 	t.control = control
 	return t, nil
 }
@@ -206,6 +216,7 @@ func (t target) checkRestoredLimit(old string) error {
 	if t.file != "memory.max" || err != nil {
 		return nil // not a numeric memory limit
 	}
+
 	keys, err := readKeys(filepath.Join(t.dir, "memory.stat"))
 	if err != nil {
 		return nil // Files.set reports a missing cgroup or controller
@@ -229,9 +240,11 @@ func (t target) open() (int, error) {
 	if err := unix.Fstat(dir, &st); err != nil {
 		return -1, gone(err)
 	}
+
 	if st.Ino != t.id {
 		return -1, fmt.Errorf("%w: the directory has inode %d instead of %d, so the cgroup was recreated", ErrGone, st.Ino, t.id)
 	}
+
 	fd, err := unix.Openat(dir, t.file, unix.O_WRONLY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 	if errors.Is(err, unix.ENOENT) {
 		return -1, t.missing(err)
@@ -261,6 +274,7 @@ func (h Files) set(t target, value string) error {
 	if write == nil {
 		write = writeControl
 	}
+
 	err = write(fd, t.file, value)
 	if all, ok := t.inherited(); ok && value == "" && errors.Is(err, unix.ENOSPC) {
 		value = all
@@ -293,6 +307,7 @@ func (t target) verify(value string) error {
 			return t.goneOr(err)
 		}
 	}
+
 	got, err := t.read(value)
 	if err != nil {
 		return t.goneOr(err)
@@ -323,6 +338,7 @@ func writeControl(fd int, file, value string) error {
 		whole := write
 		write = func() (int, error) { return interruptAfter(reclaimTimeout, whole) }
 	}
+
 	for {
 		n, err := write()
 		if errors.Is(err, unix.EINTR) {
@@ -351,7 +367,8 @@ func interruptAfter(limit time.Duration, call func() (int, error)) (int, error) 
 func interruptWhen(first, pace time.Duration, enough func() bool, call func() (int, error)) (int, error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	thread, done := unix.Gettid(), make(chan struct{})
+	thread := unix.Gettid()
+	done := make(chan struct{})
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	defer close(done)

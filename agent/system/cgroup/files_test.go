@@ -51,12 +51,18 @@ func TestFilesWriteOnlyWhatIsAllowed(t *testing.T) {
 		damage func(*change.Change)
 		want   string
 	}{
-		"a file not on the list": {func(c *change.Change) { c.File.Path = filepath.Join(root, "pod/db/cgroup.procs") }, "not one that Mooring writes"},
-		"controllers":            {func(c *change.Change) { c.File.Path = filepath.Join(root, "cgroup.subtree_control") }, "not one that Mooring writes"},
-		"a relative path":        {func(c *change.Change) { c.File.Path = "cpu.max" }, "not an absolute and clean path"},
-		"a path that climbs":     {func(c *change.Change) { c.File.Path = root + "/pod/../pod/db/cpu.max" }, "not an absolute and clean path"},
-		"no file":                {func(c *change.Change) { c.File = nil }, "specifies no file"},
-		"another class":          {func(c *change.Change) { c.Class = change.Freeze }, `belongs to class "file", not "freeze"`},
+		"a file not on the list": {
+			func(c *change.Change) { c.File.Path = filepath.Join(root, "pod/db/cgroup.procs") }, "not one that Mooring writes",
+		},
+		"controllers": {
+			func(c *change.Change) { c.File.Path = filepath.Join(root, "cgroup.subtree_control") }, "not one that Mooring writes",
+		},
+		"a relative path": {func(c *change.Change) { c.File.Path = "cpu.max" }, "not an absolute and clean path"},
+		"a path that climbs": {
+			func(c *change.Change) { c.File.Path = root + "/pod/../pod/db/cpu.max" }, "not an absolute and clean path",
+		},
+		"no file":       {func(c *change.Change) { c.File = nil }, "specifies no file"},
+		"another class": {func(c *change.Change) { c.Class = change.Freeze }, `belongs to class "file", not "freeze"`},
 		"a freeze as a file": {func(c *change.Change) { c.File.Path = filepath.Join(root, "pod/db/cgroup.freeze") },
 			`belongs to class "freeze", not "file"`},
 		"another cgroup":   {func(c *change.Change) { c.File.CgroupID++ }, "the cgroup was recreated"},
@@ -70,6 +76,7 @@ func TestFilesWriteOnlyWhatIsAllowed(t *testing.T) {
 			require.ErrorContains(t, Files{}.Apply(bad), c.want)
 		})
 	}
+
 	t.Run("a symbolic link", func(t *testing.T) {
 		require.NoError(t, os.Remove(good.File.Path))
 		require.NoError(t, os.Symlink(filepath.Join(root, "cgroup.procs"), good.File.Path))
@@ -86,13 +93,17 @@ func TestFilesWriteOnlyWhatIsAllowed(t *testing.T) {
 // be written stands here once more, so that the list in control.go does not grow by accident.
 func TestFilesWriteWhatIsOnTheListAndNothingElse(t *testing.T) {
 	mayBe := []string{
-		"cpu.max", "cpu.weight", "cpu.shares", "cpu.cfs_quota_us", "memory.max", "memory.high", "memory.limit_in_bytes", "memory.memsw.limit_in_bytes",
+		"cpu.max", "cpu.weight", "cpu.shares", "cpu.cfs_quota_us", "memory.max", "memory.high", "memory.limit_in_bytes",
+		"memory.memsw.limit_in_bytes",
 		"pids.max", "io.max", "cpuset.cpus", "cpuset.mems", "cpuset.memory_migrate", "cgroup.freeze", "freezer.state",
-		"blkio.throttle.read_bps_device", "blkio.throttle.write_bps_device", "blkio.throttle.read_iops_device", "blkio.throttle.write_iops_device",
+		"blkio.throttle.read_bps_device", "blkio.throttle.write_bps_device", "blkio.throttle.read_iops_device",
+		"blkio.throttle.write_iops_device",
 	}
 	never := []string{
-		"cgroup.procs", "cgroup.threads", "cgroup.subtree_control", "cgroup.controllers", "cgroup.kill", "cgroup.type", "cgroup.max.depth", "tasks", "notify_on_release", "release_agent",
-		"memory.oom.group", "memory.min", "memory.reclaim", "memory.force_empty", "memory.swap.max", "cpu.idle", "cpuset.cpus.partition", "cpuset.cpu_exclusive", "devices.deny",
+		"cgroup.procs", "cgroup.threads", "cgroup.subtree_control", "cgroup.controllers", "cgroup.kill", "cgroup.type", "cgroup.max.depth",
+		"tasks", "notify_on_release", "release_agent",
+		"memory.oom.group", "memory.min", "memory.reclaim", "memory.force_empty", "memory.swap.max", "cpu.idle", "cpuset.cpus.partition",
+		"cpuset.cpu_exclusive", "devices.deny",
 	}
 	tr := tree2()
 	for _, file := range slices.Concat(mayBe, never) {
@@ -100,6 +111,7 @@ func TestFilesWriteWhatIsOnTheListAndNothingElse(t *testing.T) {
 			tr[dir+file] = "0\n"
 		}
 	}
+
 	root := tr.make(t, t.TempDir())
 	id, err := inode(filepath.Join(root, "pod/db"))
 	require.NoError(t, err)
@@ -113,16 +125,22 @@ func TestFilesWriteWhatIsOnTheListAndNothingElse(t *testing.T) {
 		for _, dir := range []string{"/pod/db/", "/pod/", "/", "/pod/../pod/db/", "/pod/db/../"} {
 			for _, value := range []string{"", "1", "max", "0-3", "FROZEN", "+memory", "50000 100000", "8:0 riops=10", "8:0 10"} {
 				for _, class := range []change.Class{change.File, change.Freeze} {
-					c := change.Change{Class: class, File: &change.FileChange{Path: root + dir + file, CgroupID: id, New: value, Old: value}}
-					_, _ = h.Apply(c), h.Revert(c) // what counts is what was written
+					c := change.Change{
+						Class: class,
+						File:  &change.FileChange{Path: root + dir + file, CgroupID: id, New: value, Old: value},
+					}
+					_ = h.Apply(c)
+					_ = h.Revert(c) // what counts is what was written
 				}
 			}
 		}
 	}
+
 	var want []string
 	for _, file := range mayBe {
 		want = append(want, filepath.Join(root, "pod/db", file))
 	}
+
 	require.ElementsMatch(t, want, slices.Collect(maps.Keys(written)))
 	require.Equal(t, tr, snapshot(t, root), "nothing else has changed")
 }
@@ -196,6 +214,7 @@ func TestFilesExplainKernelErrors(t *testing.T) {
 			require.Equal(t, c.err == unix.ENODEV, strings.Contains(err.Error(), ErrGone.Error()))
 		})
 	}
+
 	t.Run("a value that did not take", func(t *testing.T) {
 		h := Files{Write: func(int, string, string) error { return nil }}
 		require.ErrorContains(t, h.Apply(changeOf(t, root, "cpu.max", "1000 100000")),
@@ -284,8 +303,10 @@ func TestRevertRestoresEveryFile(t *testing.T) {
 		}
 		// Little is in use, or a limit drawn below it would not come back.
 		for _, dir := range []string{"pod/", "pod/db/"} {
-			tr[dir+"memory.stat"], tr[dir+"memory.current"] = "anon 4096\nshmem 0\nsock 0\n", "4096\n"
-			tr["memory/"+dir+"memory.stat"], tr["memory/"+dir+"memory.usage_in_bytes"] = "total_rss 4096\ntotal_shmem 0\n", "4096\n"
+			tr[dir+"memory.stat"] = "anon 4096\nshmem 0\nsock 0\n"
+			tr[dir+"memory.current"] = "4096\n"
+			tr["memory/"+dir+"memory.stat"] = "total_rss 4096\ntotal_shmem 0\n"
+			tr["memory/"+dir+"memory.usage_in_bytes"] = "4096\n"
 		}
 		drawLimits(t, tr, version)
 		root, err := os.MkdirTemp("", "cgroup")
@@ -341,6 +362,7 @@ func drawLimits(t *rapid.T, tr tree, version int) {
 		tr["pod/memory.max"] = number(parent, 100*testMiB)
 		return
 	}
+
 	tr["cpu/pod/db/cpu.cfs_quota_us"] = number(child, 10000)
 	tr["cpu/pod/cpu.cfs_quota_us"] = number(parent, 10000)
 	tr["memory/pod/db/memory.limit_in_bytes"] = number(child, 100*testMiB)

@@ -46,6 +46,7 @@ func tree2() tree {
 			t[dir+"/"+file] = content
 		}
 	}
+
 	t["pod/db/cgroup.procs"] = "101\n100\n"
 	return t
 }
@@ -84,6 +85,7 @@ func tree1() tree {
 		}
 		t[controller+"/pod/db/cgroup.procs"] = "101\n100\n"
 	}
+
 	delete(t, "freezer/freezer.state") // the root cannot be frozen
 	return t
 }

@@ -41,8 +41,10 @@ func inUseText(s Stat) string {
 
 // FloorText explains the calculation of MemoryFloor, in whole MiB.
 func FloorText(s Stat) string {
-	used, spare := roundUpMiB(inUse(s)), roundUpMiB(headroom(s))
-	return fmt.Sprintf("%s in use + %s headroom = %s, the current minimum memory limit", inUseText(s), sizeText(spare), sizeText(used+spare))
+	used := roundUpMiB(inUse(s))
+	spare := roundUpMiB(headroom(s))
+	return fmt.Sprintf("%s in use + %s headroom = %s, the current minimum memory limit", inUseText(s), sizeText(spare),
+		sizeText(used+spare))
 }
 
 // CheckMemory rejects a memory limit below MemoryFloor. With such a limit, the kernel may kill the

@@ -54,14 +54,17 @@ func freezerState(dir, file, value string) (state string, done bool, err error) 
 		state, err = readValue(filepath.Join(dir, file))
 		return state, state == value, err
 	}
+
 	keys, err := readKeys(filepath.Join(dir, "cgroup.events"))
 	if err != nil {
 		return "", false, err
 	}
+
 	frozen, ok := keys["frozen"]
 	if !ok {
 		return "", false, errors.New("cgroup.events has no frozen field: the freezer requires Linux 5.2")
 	}
+
 	state = fmt.Sprintf("frozen %d", frozen)
 	return state, state == "frozen "+value, nil
 }

@@ -31,14 +31,20 @@ type FS struct {
 func New(root string) (*FS, error) {
 	f := &FS{root: filepath.Clean(root)}
 	if isFile(filepath.Join(f.root, "cgroup.controllers")) {
-		f.mode, f.version, f.tree = cgroups.Unified, 2, f.root
+		f.mode = cgroups.Unified
+		f.version = 2
+		f.tree = f.root
 		return f, nil
 	}
+
 	f.mode = cgroups.Legacy
 	if unified := filepath.Join(f.root, "unified"); isFile(filepath.Join(unified, "cgroup.controllers")) {
-		f.mode, f.tree = cgroups.Hybrid, unified
+		f.mode = cgroups.Hybrid
+		f.tree = unified
 	}
-	cpu1, mem1 := f.mounted("cpu"), f.mounted("memory")
+
+	cpu1 := f.mounted("cpu")
+	mem1 := f.mounted("memory")
 	if cpu1 && mem1 {
 		f.version = 1
 		return f, nil
@@ -46,6 +52,7 @@ func New(root string) (*FS, error) {
 	if f.mode == cgroups.Legacy && !cpu1 && !mem1 {
 		return nil, fmt.Errorf("no cgroup controllers at %q: mount the host's cgroup file system there", root)
 	}
+
 	// A controller belongs to only one hierarchy. If cpu and memory are not both in v1, they must both
 	// be in v2.
 	if f.mode == cgroups.Hybrid && !cpu1 && !mem1 {
@@ -99,6 +106,7 @@ func (f *FS) Open(paths map[string]string) (*Group, error) {
 	if f.version == 2 {
 		required = []string{""}
 	}
+
 	g := &Group{fs: f, locations: make(map[string]location, len(paths))}
 	for _, controller := range required {
 		p, ok := paths[controller]
@@ -110,6 +118,7 @@ func (f *FS) Open(paths map[string]string) (*Group, error) {
 				forController(controller), p)
 		}
 	}
+
 	for controller, p := range paths {
 		if !f.uses(controller) {
 			continue
@@ -120,6 +129,7 @@ func (f *FS) Open(paths map[string]string) (*Group, error) {
 		}
 		g.locations[controller] = at
 	}
+
 	f.findCPUAcct(g)
 	return g, nil
 }
@@ -176,20 +186,24 @@ type location struct {
 
 func (f *FS) locate(controller, p string) (location, error) {
 	if slices.Contains(strings.Split(p, "/"), "..") {
-		return location{}, errors.New(`path contains "..", so it is outside the agent's cgroup namespace; run the agent in the host's cgroup namespace`)
+		return location{}, errors.New(
+			`path contains "..", so it is outside the agent's cgroup namespace; run the agent in the host's cgroup namespace`)
 	}
 	if !path.IsAbs(p) || path.Clean(p) != p {
 		return location{}, errors.New("path is not absolute and clean")
 	}
+
 	at := location{dir: filepath.Join(f.hierarchy(controller), p), path: p}
 	dir := at.dir
 	if p == "/" {
 		dir += "/" // follows a link: systemd mounts cpu as "cpu,cpuacct"
 	}
+
 	id, err := inode(dir)
 	if err != nil {
 		return location{}, err
 	}
+
 	at.id = id
 	return at, nil
 }
@@ -203,6 +217,7 @@ func inode(dir string) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	st, ok := info.Sys().(*syscall.Stat_t)
 	if !ok || !info.IsDir() {
 		return 0, fmt.Errorf("%s is not a directory", dir)

@@ -23,15 +23,25 @@ func TestNewFindsTheVersionThatHoldsCPUAndMemory(t *testing.T) {
 		mode    string
 		err     string
 	}{
-		"unified":                        {tree: tree2(), version: 2, mode: "unified"},
-		"version 1":                      {tree: tree1(), version: 1, mode: "legacy"},
-		"hybrid":                         {tree: with(tree1(), "unified/cgroup.controllers", "\n"), version: 1, mode: "hybrid"},
-		"hybrid with controllers in 2":   {tree: with(mount("systemd"), "unified/cgroup.controllers", "cpu memory\n"), version: 2, mode: "hybrid"},
-		"cpu in 1 and memory in 2":       {tree: with(mount("cpu"), "unified/cgroup.controllers", "memory\n"), err: "different cgroup versions"},
-		"cpu in 1 and memory nowhere":    {tree: mount("cpu"), err: "different cgroup versions"},
-		"an empty directory":             {tree: tree{}, err: "no cgroup controllers"},
-		"directories without a mount":    {tree: tree{"cpu/x": "", "memory/x": ""}, err: "no cgroup controllers"},
-		"hybrid without any controllers": {tree: with(mount("systemd"), "unified/cgroup.controllers", "pids\n"), err: "different cgroup versions"},
+		"unified":   {tree: tree2(), version: 2, mode: "unified"},
+		"version 1": {tree: tree1(), version: 1, mode: "legacy"},
+		"hybrid":    {tree: with(tree1(), "unified/cgroup.controllers", "\n"), version: 1, mode: "hybrid"},
+		"hybrid with controllers in 2": {
+			tree:    with(mount("systemd"), "unified/cgroup.controllers", "cpu memory\n"),
+			version: 2,
+			mode:    "hybrid",
+		},
+		"cpu in 1 and memory in 2": {
+			tree: with(mount("cpu"), "unified/cgroup.controllers", "memory\n"),
+			err:  "different cgroup versions",
+		},
+		"cpu in 1 and memory nowhere": {tree: mount("cpu"), err: "different cgroup versions"},
+		"an empty directory":          {tree: tree{}, err: "no cgroup controllers"},
+		"directories without a mount": {tree: tree{"cpu/x": "", "memory/x": ""}, err: "no cgroup controllers"},
+		"hybrid without any controllers": {
+			tree: with(mount("systemd"), "unified/cgroup.controllers", "pids\n"),
+			err:  "different cgroup versions",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, err := New(c.tree.make(t, t.TempDir()))

@@ -75,6 +75,7 @@ func (g *Group) changeable(controller string) (location, error) {
 	if g.fs.version == 2 {
 		return g.main(), nil
 	}
+
 	at, ok := g.locations[controller]
 	if !ok {
 		return location{}, fmt.Errorf("cgroup %q has no %s controller", g.Path(), controller)
@@ -93,22 +94,26 @@ func (g *Group) checkExclusive(controller string, at location) error {
 	if controller == "memory" {
 		return nil
 	}
+
 	var foreignPID int
 	for range 3 {
 		theirs, err := g.procs(controller)
 		if err != nil {
 			return err
 		}
+
 		ours, err := g.procs("memory")
 		if err != nil {
 			return err
 		}
+
 		i := slices.IndexFunc(theirs, func(pid int) bool { return !slices.Contains(ours, pid) })
 		if i < 0 {
 			return nil
 		}
 		foreignPID = theirs[i]
 	}
+
 	return fmt.Errorf("cannot change the %s cgroup %q: it also contains processes outside the memory cgroup %q (pid %d)",
 		controller, at.path, g.Path(), foreignPID)
 }

@@ -46,17 +46,21 @@ func inhabit(size string) {
 	if err != nil {
 		panic(err)
 	}
+
 	in := bufio.NewReader(os.Stdin)
 	if _, err := in.ReadString('\n'); err != nil {
 		return
 	}
+
 	memory, err := unix.Mmap(-1, 0, n<<20, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err != nil {
 		panic(err)
 	}
+
 	for i := 0; i < len(memory); i += 4096 {
 		memory[i] = 1
 	}
+
 	fmt.Println("ready")
 	go func() {
 		_, _ = io.Copy(io.Discard, in)
@@ -86,6 +90,7 @@ func startIn(t *testing.T, sizeMiB int, dirs ...string) int {
 	for _, dir := range dirs {
 		put(t, filepath.Join(dir, "cgroup.procs"), strconv.Itoa(cmd.Process.Pid))
 	}
+
 	_, err = io.WriteString(in, "go\n")
 	require.NoError(t, err)
 	line, err := bufio.NewReader(out).ReadString('\n')

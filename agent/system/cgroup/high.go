@@ -31,14 +31,17 @@ func (g *Group) planHigh(from, to int64) ([]change.FileChange, error) {
 	if g.fs.version == 1 || from == 0 || to == 0 {
 		return nil, nil
 	}
+
 	at, err := g.changeable("memory")
 	if err != nil {
 		return nil, err
 	}
+
 	scope, _, err := g.enclosing("memory", at)
 	if err != nil {
 		return nil, err
 	}
+
 	var plan []change.FileChange
 	for _, p := range append([]location{at}, scope...) {
 		high, err := g.fs.readHigh(p.dir)

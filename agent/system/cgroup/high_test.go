@@ -22,7 +22,8 @@ func TestMemoryHighKeepsItsShareOfTheLimit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tr := tree2()
-			tr["pod/db/memory.max"], tr["pod/db/memory.high"] = "1073741824\n", c.high
+			tr["pod/db/memory.max"] = "1073741824\n"
+			tr["pod/db/memory.high"] = c.high
 			g := open(t, tr.make(t, t.TempDir()), 2)
 			s, err := g.Stat()
 			require.NoError(t, err)

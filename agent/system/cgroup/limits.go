@@ -26,7 +26,11 @@ type Limits struct {
 
 // limitFiles lists the control files by cgroup version and controller.
 var limitFiles = map[int]map[string][]string{
-	1: {"cpu": {"cpu.cfs_quota_us", "cpu.cfs_period_us"}, "memory": {"memory.limit_in_bytes"}, "cpuset": {"cpuset.effective_cpus", "cpuset.effective_mems"}},
+	1: {
+		"cpu":    {"cpu.cfs_quota_us", "cpu.cfs_period_us"},
+		"memory": {"memory.limit_in_bytes"},
+		"cpuset": {"cpuset.effective_cpus", "cpuset.effective_mems"},
+	},
 	2: {"cpu": {"cpu.max"}, "memory": {"memory.max"}, "cpuset": {"cpuset.cpus.effective", "cpuset.mems.effective"}},
 }
 
@@ -62,6 +66,7 @@ func (g *Group) OpenLimits() (*Limits, error) {
 			l.files[name] = fd
 		}
 	}
+
 	if err := g.check(); err != nil { // the cgroup may have been recreated
 		return nil, errors.Join(err, l.Close())
 	}
@@ -88,10 +93,12 @@ func (l *Limits) CPUMillicores() (int64, error) {
 		limit, err := parseCPUMax(text)
 		return limit.millicores(), err
 	}
+
 	quota, err := l.number("cpu.cfs_quota_us")
 	if err != nil {
 		return 0, err
 	}
+
 	period, err := l.number("cpu.cfs_period_us")
 	return cpuLimit{quota: quota, period: period}.millicores(), err
 }
@@ -102,10 +109,12 @@ func (l *Limits) MemoryBytes() (int64, error) {
 	if l.version == 1 {
 		name = "memory.limit_in_bytes"
 	}
+
 	text, err := l.read(name)
 	if err != nil {
 		return 0, err
 	}
+
 	n, err := parseBytes(text)
 	if n == math.MaxInt64 {
 		n = 0
@@ -142,6 +151,7 @@ func (l *Limits) read(name string) (string, error) {
 	if !ok {
 		return "", fmt.Errorf("read %s: %w", name, unix.ENOENT)
 	}
+
 	var b [4096]byte // the kernel returns at most one page for these files
 	for {
 		n, err := unix.Pread(fd, b[:], 0)

@@ -19,9 +19,14 @@ func TestLimitsSayTheSameAsStat(t *testing.T) {
 		for _, changed := range []tree{
 			{},
 			{
-				"pod/db/cpu.max": "75000 50000\n", "pod/db/memory.max": "2147483648\n", "pod/db/cpuset.cpus.effective": "0,4-5\n", "pod/db/cpuset.mems.effective": "1\n",
-				"cpu/pod/db/cpu.cfs_quota_us": "150000\n", "memory/pod/db/memory.limit_in_bytes": "2147483648\n",
-				"cpuset/pod/db/cpuset.effective_cpus": "0,4-5\n", "cpuset/pod/db/cpuset.effective_mems": "1\n",
+				"pod/db/cpu.max":                      "75000 50000\n",
+				"pod/db/memory.max":                   "2147483648\n",
+				"pod/db/cpuset.cpus.effective":        "0,4-5\n",
+				"pod/db/cpuset.mems.effective":        "1\n",
+				"cpu/pod/db/cpu.cfs_quota_us":         "150000\n",
+				"memory/pod/db/memory.limit_in_bytes": "2147483648\n",
+				"cpuset/pod/db/cpuset.effective_cpus": "0,4-5\n",
+				"cpuset/pod/db/cpuset.effective_mems": "1\n",
 			},
 			{"pod/db/cpu.max": "max 100000\n", "cpu/pod/db/cpu.cfs_quota_us": "-1\n"},
 		} {
@@ -36,7 +41,8 @@ func TestLimitsSayTheSameAsStat(t *testing.T) {
 			require.NoError(t, err)
 			nodes, err := l.MemoryNodes()
 			require.NoError(t, err)
-			require.Equal(t, []any{want.CPUMillicores, want.MemoryLimitBytes, want.CPUs, want.MemoryNodes}, []any{cpu, memory, cpus, nodes}, "version %d", version)
+			require.Equal(t, []any{want.CPUMillicores, want.MemoryLimitBytes, want.CPUs, want.MemoryNodes}, []any{cpu, memory, cpus, nodes},
+				"version %d", version)
 		}
 		require.NoError(t, l.Close())
 	}

@@ -24,6 +24,7 @@ func parseList(s string) (list, error) {
 	if s == "" {
 		return nil, nil
 	}
+
 	var l list
 	for item := range strings.SplitSeq(s, ",") {
 		first, last, isRange := strings.Cut(item, "-")

@@ -19,6 +19,7 @@ func (g *Group) Processor() ([]change.Group, error) {
 	if g.fs.version == 2 {
 		return []change.Group{g.main().group()}, nil
 	}
+
 	var all []change.Group
 	for _, controller := range []string{"cpu", "cpuacct", "cpuset"} {
 		// The root cgroup restricts nothing, so there is no need to join it.

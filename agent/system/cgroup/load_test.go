@@ -38,6 +38,7 @@ func TestWhereProcessorTimeIsCharged(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, below(t, root, groups...))
 	}
+
 	tr := tree1()
 	tr["cpu/pod/db/cgroup.procs"] = "100\n101\n999\n"
 	_, err := open(t, tr.make(t, t.TempDir()), 1).Processor()
@@ -51,6 +52,7 @@ func TestThePodIsAboveAndHasItsOwnMemory(t *testing.T) {
 				tr[file] = "2147483648\n"
 			}
 		}
+
 		root := tr.make(t, t.TempDir())
 		pod, err := open(t, root, version).Above()
 		require.NoError(t, err)
@@ -59,7 +61,8 @@ func TestThePodIsAboveAndHasItsOwnMemory(t *testing.T) {
 		require.NoError(t, err)
 		require.EqualValues(t, 2<<30, limit)
 		// Page cache and what the kernel can drop of its own are not in use.
-		require.EqualValues(t, map[int]int64{1: 419430400 + 104857600 + 20971520, 2: 419430400 + 104857600 + 4096 + 20971520 - 10485760}[version], used)
+		require.EqualValues(t,
+			map[int]int64{1: 419430400 + 104857600 + 20971520, 2: 419430400 + 104857600 + 4096 + 20971520 - 10485760}[version], used)
 		_, _, err = MemoryOf(filepath.Join(root, "nothing"))
 		require.Error(t, err)
 	}

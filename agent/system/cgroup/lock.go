@@ -30,6 +30,7 @@ func (g *Group) Lock() (*Lock, error) {
 		}
 		_ = dir.Close() // opened read-only
 	}
+
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		err = ErrLocked
 	}

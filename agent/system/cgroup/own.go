@@ -15,6 +15,7 @@ func OwnMemoryLimit(root string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	paths, own, err := cgroups.ParseCgroupFileUnified("/proc/self/cgroup")
 	if err != nil {
 		return 0, fmt.Errorf("find own cgroup: %w", err)

@@ -7,8 +7,10 @@ import (
 )
 
 func TestLowestMemoryLimitIncludesAncestors(t *testing.T) {
-	v1, v2 := tree1(), tree2()
-	v1["memory/pod/memory.limit_in_bytes"], v1["memory/pod/db/memory.limit_in_bytes"] = "4096\n", "8192\n"
+	v1 := tree1()
+	v2 := tree2()
+	v1["memory/pod/memory.limit_in_bytes"] = "4096\n"
+	v1["memory/pod/db/memory.limit_in_bytes"] = "8192\n"
 	v2["pod/db/memory.max"] = "8192\n"
 	for want, tr := range map[int64]tree{4096: v1, 8192: v2, 0: tree1()} {
 		f, err := New(tr.make(t, t.TempDir()))

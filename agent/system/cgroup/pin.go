@@ -32,14 +32,17 @@ func (g *Group) planPin(cpus, mems string) ([]change.FileChange, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	_, over, err := g.enclosing("cpuset", at)
 	if err != nil {
 		return nil, err
 	}
+
 	allCPUs, allMems, err := g.fs.allowed(over)
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []change.FileChange
 	for _, w := range []struct{ file, what, want, allowed string }{
 		{"cpuset.cpus", "CPUs", cpus, allCPUs},
@@ -49,10 +52,12 @@ func (g *Group) planPin(cpus, mems string) ([]change.FileChange, error) {
 		if err != nil {
 			return nil, cpusetMissing(err)
 		}
+
 		value, err := g.pinValue(w.what, w.want, w.allowed, over[0].path)
 		if err != nil {
 			return nil, err
 		}
+
 		// A running instance that was unpinned has the parent's list instead of an empty one. Treat the
 		// two as equal.
 		inPlace := sameList(now, value) || value == "" && sameList(now, w.allowed)
@@ -64,6 +69,7 @@ func (g *Group) planPin(cpus, mems string) ([]change.FileChange, error) {
 			changes = append(changes, at.file(w.file, value))
 		}
 	}
+
 	if g.fs.version == 1 && len(changes) > 0 && mems != "" {
 		changes = append([]change.FileChange{at.file("cpuset.memory_migrate", "1")}, changes...)
 	}
@@ -78,10 +84,12 @@ func (g *Group) PlanMove(cpus, mems string) (widen, narrow []change.FileChange, 
 	if err != nil {
 		return nil, nil, fmt.Errorf("pin cgroup %q: %w", g.Path(), err)
 	}
+
 	all, err := g.PlanPin(cpus, mems)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	for _, c := range all {
 		switch filepath.Base(c.Path) {
 		case "cpuset.cpus":
@@ -108,14 +116,17 @@ func (g *Group) planAddMemoryNodes(at location, mems string) ([]change.FileChang
 	if err != nil {
 		return nil, err
 	}
+
 	has, err := parseList(now)
 	if err != nil {
 		return nil, err
 	}
+
 	more, err := parseList(mems)
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []change.FileChange
 	if g.fs.version == 1 {
 		migrates, err := readValue(filepath.Join(at.dir, "cpuset.memory_migrate"))
@@ -126,6 +137,7 @@ func (g *Group) planAddMemoryNodes(at location, mems string) ([]change.FileChang
 			changes = append(changes, at.file("cpuset.memory_migrate", "0"))
 		}
 	}
+
 	if !more.within(has) {
 		changes = append(changes, at.file("cpuset.mems", slices.Concat(has, more).normalize().String()))
 	}
@@ -165,6 +177,7 @@ func (g *Group) pinValue(what, want, allowed, parent string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", what, err)
 	}
+
 	all, err := parseList(allowed)
 	if err != nil {
 		return "", fmt.Errorf("%s allowed by %q: %w", what, parent, err)
@@ -175,6 +188,7 @@ func (g *Group) pinValue(what, want, allowed, parent string) (string, error) {
 		}
 		return "", nil
 	}
+
 	if !l.within(all) {
 		return "", fmt.Errorf("%s %q are not all allowed by the parent cgroup %q, which has %q", what, l, parent, all)
 	}

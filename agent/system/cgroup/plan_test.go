@@ -72,6 +72,7 @@ func TestPlanResizeOnVersion2(t *testing.T) {
 			for file, content := range c.tree {
 				tr[file] = content
 			}
+
 			root := tr.make(t, t.TempDir())
 			g := open(t, root, 2)
 			s, err := g.Stat()
@@ -82,6 +83,7 @@ func TestPlanResizeOnVersion2(t *testing.T) {
 				require.ErrorContains(t, err, `resize cgroup "/pod/db"`)
 				return
 			}
+
 			require.NoError(t, err)
 			require.Equal(t, c.want, listed(plan))
 			require.Equal(t, tr, snapshot(t, root), "a plan writes nothing")
@@ -115,6 +117,7 @@ func TestPlanResizeOnVersion1(t *testing.T) {
 			for file, content := range limited {
 				tr[file] = content
 			}
+
 			g := open(t, tr.make(t, t.TempDir()), 1)
 			s, err := g.Stat()
 			require.NoError(t, err)
@@ -123,6 +126,7 @@ func TestPlanResizeOnVersion1(t *testing.T) {
 				require.ErrorContains(t, err, c.err)
 				return
 			}
+
 			require.NoError(t, err)
 			require.Equal(t, c.want, listed(plan))
 		})
@@ -144,12 +148,16 @@ func TestPlanPin(t *testing.T) {
 		want       []string
 		err        string
 	}{
-		"to a node":            {cpus: "4-7", mems: "1", want: []string{"cpuset.cpus=4-7", "cpuset.mems=1"}},
-		"spelt another way":    {cpus: "7,6,4-5", mems: "1\n", want: []string{"cpuset.cpus=4-7", "cpuset.mems=1"}},
-		"only memory":          {tree: tree{"pod/db/cpuset.cpus": "4-7\n"}, cpus: "4,5,6,7", mems: "1", want: []string{"cpuset.mems=1"}},
-		"given back":           {tree: tree{"pod/db/cpuset.cpus": "4-7\n"}, want: []string{"cpuset.cpus="}},
-		"given back already":   {tree: tree{"pod/db/cpuset.cpus": "0-7\n"}},
-		"outside the parent":   {cpus: "6-9", mems: "1", err: `CPUs "6-9" are not all allowed by the parent cgroup "/pod", which has "0-7"`},
+		"to a node":          {cpus: "4-7", mems: "1", want: []string{"cpuset.cpus=4-7", "cpuset.mems=1"}},
+		"spelt another way":  {cpus: "7,6,4-5", mems: "1\n", want: []string{"cpuset.cpus=4-7", "cpuset.mems=1"}},
+		"only memory":        {tree: tree{"pod/db/cpuset.cpus": "4-7\n"}, cpus: "4,5,6,7", mems: "1", want: []string{"cpuset.mems=1"}},
+		"given back":         {tree: tree{"pod/db/cpuset.cpus": "4-7\n"}, want: []string{"cpuset.cpus="}},
+		"given back already": {tree: tree{"pod/db/cpuset.cpus": "0-7\n"}},
+		"outside the parent": {
+			cpus: "6-9",
+			mems: "1",
+			err:  `CPUs "6-9" are not all allowed by the parent cgroup "/pod", which has "0-7"`,
+		},
 		"a node that is not":   {cpus: "0", mems: "2", err: `memory nodes "2" are not all allowed`},
 		"not a list":           {cpus: "all", mems: "0", err: `"all" is not a list of CPUs or nodes`},
 		"without a controller": {tree: tree{"pod/db/cpuset.cpus": ""}, cpus: "0", mems: "0", err: "Mooring does not enable controllers"},
@@ -162,15 +170,18 @@ func TestPlanPin(t *testing.T) {
 					delete(tr, file)
 				}
 			}
+
 			plan, err := open(t, tr.make(t, t.TempDir()), 2).PlanPin(c.cpus, c.mems)
 			if c.err != "" {
 				require.ErrorContains(t, err, c.err)
 				return
 			}
+
 			require.NoError(t, err)
 			require.Equal(t, c.want, listed(plan))
 		})
 	}
+
 	t.Run("on version 1 pages follow and an empty list is the parent's", func(t *testing.T) {
 		g := open(t, tree1().make(t, t.TempDir()), 1)
 		plan, err := g.PlanPin("4-7", "1")
@@ -193,10 +204,17 @@ func TestPlanMove(t *testing.T) {
 		tree          tree
 		widen, narrow []string
 	}{
-		"from everywhere":        {widen: []string{"cpuset.cpus=4-7"}, narrow: []string{"cpuset.mems=1"}},
-		"from another node":      {tree: mems("0"), widen: []string{"cpuset.mems=0-1", "cpuset.cpus=4-7"}, narrow: []string{"cpuset.mems=1"}},
-		"only the CPUs differ":   {tree: mems("1"), widen: []string{"cpuset.cpus=4-7"}},
-		"what was begun before":  {tree: tree{"pod/db/cpuset.cpus": "4-7\n", "pod/db/cpuset.mems": "0-1\n"}, narrow: []string{"cpuset.mems=1"}},
+		"from everywhere": {widen: []string{"cpuset.cpus=4-7"}, narrow: []string{"cpuset.mems=1"}},
+		"from another node": {
+			tree:   mems("0"),
+			widen:  []string{"cpuset.mems=0-1", "cpuset.cpus=4-7"},
+			narrow: []string{"cpuset.mems=1"},
+		},
+		"only the CPUs differ": {tree: mems("1"), widen: []string{"cpuset.cpus=4-7"}},
+		"what was begun before": {
+			tree:   tree{"pod/db/cpuset.cpus": "4-7\n", "pod/db/cpuset.mems": "0-1\n"},
+			narrow: []string{"cpuset.mems=1"},
+		},
 		"what is there entirely": {tree: tree{"pod/db/cpuset.cpus": "4-7\n", "pod/db/cpuset.mems": "1\n"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -208,6 +226,7 @@ func TestPlanMove(t *testing.T) {
 			require.Equal(t, c.narrow, listed(narrow))
 		})
 	}
+
 	t.Run("on version 1 the kernel is to move nothing", func(t *testing.T) {
 		tr := tree1()
 		tr["cpuset/pod/db/cpuset.memory_migrate"] = "1\n"
@@ -226,16 +245,21 @@ func TestPlanMove(t *testing.T) {
 // TestAMoveKeepsEachMemoryNodeUntilItsLastWrite has memory wherever the cgroup could have any.
 func TestAMoveKeepsEachMemoryNodeUntilItsLastWrite(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		version, tr, dir := rapid.IntRange(1, 2).Draw(t, "version"), tree2(), "pod/db/"
+		version := rapid.IntRange(1, 2).Draw(t, "version")
+		tr := tree2()
+		dir := "pod/db/"
 		effective := map[string]string{"cpuset.cpus": "cpuset.cpus.effective", "cpuset.mems": "cpuset.mems.effective"}
 		if version == 1 {
-			tr, dir = tree1(), "cpuset/pod/db/"
+			tr = tree1()
+			dir = "cpuset/pod/db/"
 			effective = map[string]string{"cpuset.cpus": "cpuset.effective_cpus", "cpuset.mems": "cpuset.effective_mems"}
 		}
+
 		wants := map[string]string{}
 		draw := func(file string, lists ...string) {
 			had := rapid.SampledFrom(lists).Draw(t, "has "+file) + "\n"
-			tr[dir+file], tr[dir+effective[file]] = had, had
+			tr[dir+file] = had
+			tr[dir+effective[file]] = had
 			wants[file] = rapid.SampledFrom(lists).Draw(t, "wants "+file)
 		}
 		draw("cpuset.cpus", "0", "0-3", "4-7", "1,3,5", "0-7")
@@ -253,7 +277,8 @@ func TestAMoveKeepsEachMemoryNodeUntilItsLastWrite(t *testing.T) {
 			require.NoError(t, err)
 			return l
 		}
-		before, h := now("cpuset.mems"), Files{Write: fakecgroup.Write}
+		before := now("cpuset.mems")
+		h := Files{Write: fakecgroup.Write}
 		for i, c := range plain(append(widen, narrow...)) {
 			require.NoError(t, h.Prepare(&c))
 			require.NoError(t, h.Apply(c))
@@ -261,6 +286,7 @@ func TestAMoveKeepsEachMemoryNodeUntilItsLastWrite(t *testing.T) {
 			require.NotEmpty(t, now("cpuset.mems"))
 			require.True(t, i == len(widen) || before.within(now("cpuset.mems")), "%s took a node away", c.File.Path)
 		}
+
 		for file, want := range wants {
 			require.True(t, sameList(now(file).String(), want), "%s is %q", file, now(file))
 		}

@@ -86,15 +86,18 @@ func (g *Group) InheritedMemory() (int64, error) {
 	if err != nil || p.pod == 0 {
 		return 0, err
 	}
+
 	key := "shmem"
 	if g.fs.version == 1 {
 		key = "total_shmem"
 	}
+
 	pod, errStat := readKeys(filepath.Join(p.at.dir, "memory.stat"))
 	children, errDir := os.ReadDir(p.at.dir)
 	if err := errors.Join(errStat, errDir); err != nil {
 		return 0, gone(err)
 	}
+
 	inherited := pod[key]
 	for _, c := range children {
 		if c.IsDir() {

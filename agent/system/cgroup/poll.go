@@ -66,9 +66,11 @@ func (g *Group) OpenPoller(rewrites *Rewrites) (*Poller, error) {
 		return nil, fmt.Errorf("poll cgroup %q: it is not on a cgroup file system", g.Path())
 	}
 
-	p, files := &Poller{cpuUnit: time.Microsecond, rewrites: rewrites}, g.polledFiles2
+	p := &Poller{cpuUnit: time.Microsecond, rewrites: rewrites}
+	files := g.polledFiles2
 	if g.fs.version == 1 {
-		p.cpuUnit, files = time.Nanosecond, g.polledFiles1
+		p.cpuUnit = time.Nanosecond
+		files = g.polledFiles1
 	}
 
 	counters, limits, cpuset := files()
@@ -105,7 +107,8 @@ func openPolled(files []polledFile) (opened []polledFile, err error) {
 }
 
 func (g *Group) polledFiles1() (counters, limits, cpuset []polledFile) {
-	cpu, memory := g.locations["cpu"].dir, g.main().dir
+	cpu := g.locations["cpu"].dir
+	memory := g.main().dir
 	files := []polledFile{
 		{dir: memory, name: "memory.usage_in_bytes", value: polledMemory},
 		{dir: memory, name: "memory.oom_control", key: "oom_kill "},
@@ -162,7 +165,8 @@ func (g *Group) polledCpuset(cpus, mems string) []polledFile {
 		return nil
 	}
 	for at.path != "/" && !isFile(at.dir+"/"+cpus) {
-		at.dir, at.path = path.Dir(at.dir), path.Dir(at.path)
+		at.dir = path.Dir(at.dir)
+		at.path = path.Dir(at.path)
 	}
 	return []polledFile{{dir: at.dir, name: cpus}, {dir: at.dir, name: mems}}
 }
@@ -172,7 +176,8 @@ func (g *Group) cpusetSources() (paths []string) {
 	at, ok := g.locations[g.controllerKey("cpuset")]
 	for ok && at.path != "/" {
 		paths = append(paths, at.dir+"/cpuset.cpus", at.dir+"/cpuset.mems")
-		at.dir, at.path = path.Dir(at.dir), path.Dir(at.path)
+		at.dir = path.Dir(at.dir)
+		at.path = path.Dir(at.path)
 	}
 	return paths
 }
@@ -181,7 +186,8 @@ func (g *Group) cpusetSources() (paths []string) {
 func (p *Poller) Read(buffer []byte) (Poll, error) {
 	r := p.rewrites
 	if r != nil && !p.marked.Equal(r.flushed) { // before the reading, so that no write falls between the two
-		p.marked, p.watched = r.flushed, r.watch(p.sources)
+		p.marked = r.flushed
+		p.watched = r.watch(p.sources)
 	}
 
 	settings, err := p.read(p.settings, 0, buffer)
@@ -215,6 +221,7 @@ func (p *Poller) read(files []polledFile, checksum uint32, buffer []byte) (Poll,
 		if err == nil && f.value != polledChecksum {
 			n, err = strconv.ParseInt(string(bytes.TrimSpace(line)), 10, 64)
 		}
+
 		switch {
 		case err != nil:
 			return Poll{}, fmt.Errorf("read %s/%s: %w", f.dir, f.name, gone(err))
@@ -248,5 +255,6 @@ func (p *Poller) Close() {
 	for _, f := range slices.Concat(p.counters, p.settings) {
 		_ = unix.Close(f.fd) // it was only read
 	}
-	p.counters, p.settings = nil, nil
+	p.counters = nil
+	p.settings = nil
 }

@@ -25,6 +25,7 @@ func (f *FS) ProbeLimits() (detail string, err error) {
 		cpu = probeWrite{change.File, "cpu.cfs_quota_us", "50000"}
 		memory = probeWrite{change.File, "memory.limit_in_bytes", "67108864"}
 	}
+
 	return f.probe([]string{"cpu", "memory"}, func(controller string) ([]probeWrite, error) {
 		if controller == "cpu" {
 			return []probeWrite{cpu}, nil
@@ -40,10 +41,12 @@ func (f *FS) ProbeCpuset() (detail string, err error) {
 		if err != nil {
 			return nil, err
 		}
+
 		cpu, err := firstOf(cpus)
 		if err != nil {
 			return nil, err
 		}
+
 		node, err := firstOf(mems)
 		if err != nil {
 			return nil, err
@@ -76,16 +79,19 @@ func (f *FS) probe(controllers []string, writes func(controller string) ([]probe
 		if err := f.delegated(c); err != nil {
 			return "", err
 		}
+
 		w, err := writes(c)
 		if err != nil {
 			return "", fmt.Errorf("probe %s: %w", c, err)
 		}
+
 		files, err := probeIn(filepath.Join(f.hierarchy(c), probeName), w)
 		if err != nil {
 			return "", fmt.Errorf("probe %s: %w", c, err)
 		}
 		done = append(done, files...)
 	}
+
 	slices.Sort(done)
 	return fmt.Sprintf("cgroup v%d: %s written, verified and restored", f.version, strings.Join(done, ", ")), nil
 }
@@ -102,6 +108,7 @@ func (f *FS) delegated(controller string) error {
 	if controller == "freezer" {
 		return nil // always available on cgroup v2
 	}
+
 	file := filepath.Join(f.tree, "cgroup.subtree_control")
 	have, err := readWords(file)
 	if err != nil {
@@ -127,6 +134,7 @@ func probeIn(dir string, writes []probeWrite) (files []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var h Files
 	for _, w := range writes {
 		c := change.Change{Class: w.class, File: &change.FileChange{

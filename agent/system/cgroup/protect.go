@@ -45,7 +45,8 @@ func (f *FS) PlanCPULimit(path string, millicores int64) (change.FileChange, err
 // Tighten returns the new value of a prepared change, with each disk limit or CPU quota reduced to the old value if
 // that is lower. A temporary restriction must never lift a permanent one.
 func Tighten(c change.FileChange) string {
-	items, old := strings.Fields(c.New), strings.Fields(c.Old)
+	items := strings.Fields(c.New)
+	old := strings.Fields(c.Old)
 	for i := range min(len(items), len(old)) {
 		was, errOld := parseBytes(old[i][strings.IndexByte(old[i], '=')+1:])
 		is, errNew := parseBytes(items[i][strings.IndexByte(items[i], '=')+1:])

@@ -41,6 +41,7 @@ func readBytes(name string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	n, err := parseBytes(v)
 	if err != nil {
 		return 0, fmt.Errorf("%s: %w", name, err)
@@ -90,6 +91,7 @@ func parseCPUMax(s string) (cpuLimit, error) {
 		l.period, err = strconv.ParseInt(f[1], 10, 64)
 		ok = err == nil && l.period > 0 && l.period <= maxQuota
 	}
+
 	if !ok {
 		return cpuLimit{}, fmt.Errorf("%q is not a CPU limit", s)
 	}
@@ -115,16 +117,19 @@ func (f *FS) readCPULimit(dir string) (cpuLimit, error) {
 		if err != nil {
 			return cpuLimit{}, err
 		}
+
 		l, err := parseCPUMax(v)
 		if err != nil || l.period == 0 {
 			return cpuLimit{}, fmt.Errorf("%s: %q is not a CPU limit and a period", filepath.Join(dir, "cpu.max"), v)
 		}
 		return l, nil
 	}
+
 	quota, err := readInt(filepath.Join(dir, "cpu.cfs_quota_us"))
 	if err != nil {
 		return cpuLimit{}, err
 	}
+
 	period, err := readInt(filepath.Join(dir, "cpu.cfs_period_us"))
 	if err != nil {
 		return cpuLimit{}, err
@@ -197,6 +202,7 @@ func parseNodeStat(text string, unit int64, names ...string) (map[int]int64, err
 		if len(f) == 0 {
 			continue
 		}
+
 		name, _, _ := strings.Cut(f[0], "=")
 		if !slices.Contains(names, name) {
 			continue
@@ -204,6 +210,7 @@ func parseNodeStat(text string, unit int64, names ...string) (map[int]int64, err
 		if nodes == nil {
 			nodes = make(map[int]int64)
 		}
+
 		for _, item := range f[1:] {
 			node, value, err := parseNodeItem(item)
 			if err != nil {
@@ -224,10 +231,12 @@ func parseNodeItem(item string) (node int, value int64, err error) {
 	if !ok || !isNode {
 		return 0, 0, fmt.Errorf("%q is not a node and a number", item)
 	}
+
 	n, err := strconv.ParseUint(id, 10, 16)
 	if err != nil {
 		return 0, 0, fmt.Errorf("%q is not a node and a number", item)
 	}
+
 	value, err = strconv.ParseInt(number, 10, 64)
 	if err != nil || value < 0 {
 		return 0, 0, fmt.Errorf("%q is not a node and a number", item)

@@ -31,6 +31,7 @@ func (g *Group) Reclaim(bytes int64, limit time.Duration) error {
 	if g.fs.version == 1 {
 		return g.reclaim1(bytes, limit)
 	}
+
 	fd, err := unix.Open(filepath.Join(g.main().dir, "memory.reclaim"), unix.O_WRONLY|unix.O_CLOEXEC, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return cmp.Or(g.checkNoSwap(), ErrByHigh)
@@ -49,6 +50,7 @@ func (g *Group) Reclaim(bytes int64, limit time.Duration) error {
 		}
 		err = g.writeReclaim(fd, amount, limit)
 	}
+
 	// EAGAIN means that less memory was reclaimed than requested. EINTR means that the timeout expired.
 	if err != nil && !errors.Is(err, unix.EAGAIN) && !errors.Is(err, unix.EINTR) {
 		return fmt.Errorf("write memory.reclaim: %w", gone(err))
@@ -77,6 +79,7 @@ func (g *Group) reclaim1(bytes int64, limit time.Duration) error {
 	if err != nil {
 		return err
 	}
+
 	fd, err := unix.Open(filepath.Join(at.dir, "memory.force_empty"), unix.O_WRONLY|unix.O_CLOEXEC, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return ErrNoReclaim
@@ -88,11 +91,13 @@ func (g *Group) reclaim1(bytes int64, limit time.Duration) error {
 	if err := g.checkNoSwap(); err != nil || bytes <= 0 {
 		return err
 	}
+
 	usage := filepath.Join(at.dir, "memory.usage_in_bytes")
 	before, err := readBytes(usage)
 	if err != nil {
 		return gone(err)
 	}
+
 	end := time.Now().Add(limit)
 	_, err = interruptWhen(0, time.Millisecond, func() bool {
 		now, err := readBytes(usage)
@@ -119,10 +124,12 @@ func (g *Group) MaySwap() (bool, error) {
 		swappiness, err := readInt(filepath.Join(at.dir, "memory.swappiness"))
 		return swappiness != 0, g.goneOr(err)
 	}
+
 	above, err := g.ancestors("", at)
 	if err != nil {
 		return false, err
 	}
+
 	for _, p := range append([]location{at}, above...) {
 		swapMax, err := readValue(filepath.Join(p.dir, "memory.swap.max"))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the root cgroup has no such file
@@ -141,6 +148,7 @@ func (g *Group) MemoryStalled() (time.Duration, error) {
 	if g.fs.version != 2 {
 		return 0, nil
 	}
+
 	b, err := os.ReadFile(filepath.Join(g.main().dir, "memory.pressure"))
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.EOPNOTSUPP) {
 		return 0, g.check()
@@ -148,6 +156,7 @@ func (g *Group) MemoryStalled() (time.Duration, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read memory.pressure: %w", gone(err))
 	}
+
 	some, _, _ := strings.Cut(string(b), "\n")
 	_, total, ok := strings.Cut(some, "total=")
 	us, err := strconv.ParseInt(total, 10, 64)
@@ -163,10 +172,12 @@ func (g *Group) Refaulted() (int64, error) {
 	if g.fs.version != 2 {
 		return 0, nil
 	}
+
 	keys, err := readKeys(filepath.Join(g.main().dir, "memory.stat"))
 	if err != nil {
 		return 0, fmt.Errorf("read memory.stat: %w", gone(err))
 	}
+
 	pages, ok := keys["workingset_refault_file"]
 	if !ok { // before Linux 5.9
 		pages = keys["workingset_refault"]

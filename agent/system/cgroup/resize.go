@@ -61,8 +61,10 @@ func (g *Group) PlanResize(cur Stat, want Size) ([]change.FileChange, error) {
 		if err != nil {
 			return nil, fmt.Errorf("resize cgroup %q: %w", g.Path(), err)
 		}
-		ups, downs = append(ups, grow...), append(downs, shrink...)
+		ups = append(ups, grow...)
+		downs = append(downs, shrink...)
 	}
+
 	if m := want.MemoryBytes; m != nil && *m != cur.MemoryLimitBytes && !want.KeepHigh {
 		high, err := g.planHigh(cur.MemoryLimitBytes, *m)
 		if err != nil {
@@ -70,6 +72,7 @@ func (g *Group) PlanResize(cur Stat, want Size) ([]change.FileChange, error) {
 		}
 		ups = append(ups, high...) // after a higher limit, and before a lower one
 	}
+
 	all := append(ups, downs...)
 	if c := want.CPUMillicores; c != nil && *c != cur.CPUMillicores && want.Parents && !want.KeepWeight {
 		weights, err := g.planWeight(cur.CPUMillicores, *c)
@@ -119,14 +122,17 @@ func (g *Group) planLimit(l limit, from, to int64, parents bool) (grow, shrink [
 	if to < 0 {
 		return nil, nil, fmt.Errorf("%s limit %d is negative", l.name, to)
 	}
+
 	at, err := g.changeable(l.controller)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	scope, ancestors, err := g.enclosing(l.controller, at)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	own, err := planContainer(l, at, scope, from, to)
 	if err != nil {
 		return nil, nil, err
@@ -139,6 +145,7 @@ func (g *Group) planLimit(l limit, from, to int64, parents bool) (grow, shrink [
 		raise, err := planParents(l, ancestors, from, to, parents)
 		return raise, own, err
 	}
+
 	if parent := ancestors[0]; parents && parent.path != "/" {
 		have, err := l.read(parent.dir)
 		if err != nil {
@@ -158,12 +165,14 @@ func planContainer(l limit, at location, scope []location, from, to int64) ([]ch
 	if len(scope) == 0 {
 		return l.set(at, from, to)
 	}
+
 	inner, errInner := l.read(at.dir)
 	outer, errOuter := l.read(scope[0].dir)
 	own, err := l.set(at, inner, to)
 	if err := errors.Join(errInner, errOuter, err); err != nil || outer == 0 || outer == to {
 		return own, err
 	}
+
 	follow, err := l.set(scope[0], outer, to)
 	if above(to, outer) {
 		return append(follow, own...), err
@@ -246,6 +255,7 @@ func (f *FS) setMemory(at location, from, to int64) ([]change.FileChange, error)
 	if f.version == 2 {
 		return []change.FileChange{at.file("memory.max", bytesOr(to, "max"))}, nil
 	}
+
 	memory := at.file("memory.limit_in_bytes", bytesOr(to, "-1"))
 	both, err := readBytes(filepath.Join(at.dir, "memory.memsw.limit_in_bytes"))
 	if errors.Is(err, os.ErrNotExist) || err == nil && both == 0 {
@@ -254,11 +264,13 @@ func (f *FS) setMemory(at location, from, to int64) ([]change.FileChange, error)
 	if err != nil {
 		return nil, err
 	}
+
 	// Both limits are set here: the kernel does not allow a memory+swap limit without a memory limit.
 	var swap int64
 	if from > 0 {
 		swap = max(0, both-from)
 	}
+
 	target := int64(0)
 	if to > 0 {
 		if to > math.MaxInt64-swap {
@@ -266,6 +278,7 @@ func (f *FS) setMemory(at location, from, to int64) ([]change.FileChange, error)
 		}
 		target = to + swap
 	}
+
 	withSwap := at.file("memory.memsw.limit_in_bytes", bytesOr(target, "-1"))
 	if above(to, from) {
 		return []change.FileChange{withSwap, memory}, nil

@@ -21,6 +21,7 @@ func Stall(c change.FileChange, duration time.Duration, canceled func() bool) (f
 	if err != nil {
 		return false, err
 	}
+
 	fd, err := t.open()
 	if err != nil {
 		return false, fmt.Errorf("stall by %s: %w", t.path, err)
@@ -41,6 +42,7 @@ func Stall(c change.FileChange, duration time.Duration, canceled func() bool) (f
 		nap := unix.NsecToTimespec(int64(min(stallPoll, time.Until(end))))
 		_ = unix.Nanosleep(&nap, nil)
 	}
+
 	if err = errors.Join(err, write(c.Old)); err != nil {
 		return frozen, fmt.Errorf("stall by %s: %w", t.path, err)
 	}

@@ -30,6 +30,7 @@ func TestABusyProcessUsesNoProcessorDuringAStall(t *testing.T) {
 		require.Equal(t, used[10], used[19], "the first looks may come before all of it is counted")
 		require.True(t, usageGrows(t, g))
 	}
+
 	const long = 50 * time.Millisecond
 	begun := time.Now()
 	_, err = Stall(plan, long, func() bool { return false })

@@ -58,6 +58,7 @@ func (g *Group) Stat() (Stat, error) {
 	if err := g.check(); err != nil {
 		return s, err
 	}
+
 	read := g.stat2
 	if g.fs.version == 1 {
 		read = g.stat1
@@ -79,6 +80,7 @@ func (g *Group) OOMKillsAbove() (int64, bool, error) {
 	if g.fs.version == 1 {
 		return 0, false, nil
 	}
+
 	dir := PodPath(g.main().dir)
 	keys, err := readKeys(filepath.Join(dir, "memory.events"))
 	if errors.Is(err, os.ErrNotExist) {
@@ -87,6 +89,7 @@ func (g *Group) OOMKillsAbove() (int64, bool, error) {
 	if err != nil {
 		return 0, false, fmt.Errorf("read cgroup above %q: %w", g.Path(), g.goneOr(err))
 	}
+
 	n, ok := keys["oom_kill"]
 	return n, ok, nil
 }
@@ -94,17 +97,22 @@ func (g *Group) OOMKillsAbove() (int64, bool, error) {
 // ThrottledAbove returns for how long the parent's quota has throttled it. That time overlaps with Stat's CPUThrottled.
 // The result is false if CPUThrottled already includes it, or if the parent has no CPU controller.
 func (g *Group) ThrottledAbove() (time.Duration, bool, error) {
-	dir, key, unit := g.locations[g.controllerKey("cpu")].dir, "throttled_usec", time.Microsecond
+	dir := g.locations[g.controllerKey("cpu")].dir
+	key := "throttled_usec"
+	unit := time.Microsecond
 	if g.fs.version == 1 {
-		key, unit = "throttled_time", time.Nanosecond
+		key = "throttled_time"
+		unit = time.Nanosecond
 	}
 	if isFile(filepath.Join(dir, "cpu.stat.local")) {
 		return 0, false, nil
 	}
+
 	keys, err := readKeys(filepath.Join(PodPath(dir), "cpu.stat"))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return 0, false, fmt.Errorf("read cgroup above %q: %w", g.Path(), g.goneOr(err))
 	}
+
 	n, ok := keys[key]
 	return time.Duration(n) * unit, ok, nil
 }
@@ -212,7 +220,8 @@ func (g *Group) stat1(s *Stat) error {
 	if err != nil {
 		return err
 	}
-	s.CPUThrottled, s.OOMKills = time.Duration(cpu["throttled_time"]), oom["oom_kill"]
+	s.CPUThrottled = time.Duration(cpu["throttled_time"])
+	s.OOMKills = oom["oom_kill"]
 
 	s.MemoryUsageBytes, err = readInt(filepath.Join(dir, "memory.usage_in_bytes"))
 	if err != nil {
@@ -250,7 +259,8 @@ func (g *Group) stat1(s *Stat) error {
 }
 
 func (g *Group) nodeBytes1(dir string) (map[int]int64, error) {
-	name, page := filepath.Join(dir, "memory.numa_stat"), int64(os.Getpagesize())
+	name := filepath.Join(dir, "memory.numa_stat")
+	page := int64(os.Getpagesize())
 	nodes, err := readNodeStat(name, page, "hierarchical_total")
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
@@ -267,6 +277,7 @@ func (g *Group) readCPUSet(s *Stat) error {
 	if !ok {
 		return nil
 	}
+
 	for p := at.path; ; p = path.Dir(p) {
 		var err error
 		s.CPUs, s.MemoryNodes, err = g.fs.effective(filepath.Join(g.fs.hierarchy("cpuset"), p))
@@ -281,9 +292,11 @@ func (g *Group) readCPUSet(s *Stat) error {
 
 // effective returns the CPUs and memory nodes that processes in dir may use.
 func (f *FS) effective(dir string) (cpus, mems string, err error) {
-	cpuFile, memFile := "cpuset.cpus.effective", "cpuset.mems.effective"
+	cpuFile := "cpuset.cpus.effective"
+	memFile := "cpuset.mems.effective"
 	if f.version == 1 {
-		cpuFile, memFile = "cpuset.effective_cpus", "cpuset.effective_mems"
+		cpuFile = "cpuset.effective_cpus"
+		memFile = "cpuset.effective_mems"
 	}
 
 	cpus, err = readValue(filepath.Join(dir, cpuFile))

@@ -122,13 +122,15 @@ func TestOOMKillsAboveAreThoseOfThePod(t *testing.T) {
 func TestStatReadsLimitsAndWhatIsAbove(t *testing.T) {
 	t.Run("with limits", func(t *testing.T) {
 		tr := tree2()
-		tr["pod/db/cpu.max"], tr["pod/db/memory.max"] = "75000 50000\n", "2147483648\n"
+		tr["pod/db/cpu.max"] = "75000 50000\n"
+		tr["pod/db/memory.max"] = "2147483648\n"
 		got, err := open(t, tr.make(t, t.TempDir()), 2).Stat()
 		require.NoError(t, err)
 		require.Equal(t, int64(1500), got.CPUMillicores)
 		require.Equal(t, int64(2<<30), got.MemoryLimitBytes)
 		tr = tree1()
-		tr["cpu/pod/db/cpu.cfs_quota_us"], tr["memory/pod/db/memory.limit_in_bytes"] = "150000\n", "2147483648\n"
+		tr["cpu/pod/db/cpu.cfs_quota_us"] = "150000\n"
+		tr["memory/pod/db/memory.limit_in_bytes"] = "2147483648\n"
 		got, err = open(t, tr.make(t, t.TempDir()), 1).Stat()
 		require.NoError(t, err)
 		require.Equal(t, int64(1500), got.CPUMillicores)

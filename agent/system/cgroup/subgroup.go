@@ -65,11 +65,13 @@ func (f *FS) containerMemoryLimit(dir string) (int64, error) {
 func PlanScopeCpusets(files []change.FileChange) ([]change.FileChange, error) {
 	var plan []change.FileChange
 	for _, c := range files {
-		dir, file := filepath.Dir(c.Path), filepath.Base(c.Path)
+		dir := filepath.Dir(c.Path)
+		file := filepath.Base(c.Path)
 		scope := ContainerPath(dir)
 		if scope == dir || file != "cpuset.cpus" && file != "cpuset.mems" {
 			continue
 		}
+
 		has, err := readList(filepath.Join(scope, file))
 		if err != nil {
 			return nil, gone(err)
@@ -77,6 +79,7 @@ func PlanScopeCpusets(files []change.FileChange) ([]change.FileChange, error) {
 		if len(has) == 0 {
 			continue // the scope inherits the pod's cpuset
 		}
+
 		want, err := parseList(c.New)
 		if c.New == "" {
 			want, err = readList(filepath.Join(filepath.Dir(scope), file+".effective"))
@@ -87,6 +90,7 @@ func PlanScopeCpusets(files []change.FileChange) ([]change.FileChange, error) {
 		if want.within(has) {
 			continue
 		}
+
 		id, err := inode(scope)
 		if err != nil {
 			return nil, err

@@ -7,7 +7,8 @@ import (
 )
 
 func TestSwappedMemoryCountsAsUsed(t *testing.T) {
-	v2, v1 := tree2(), tree1()
+	v2 := tree2()
+	v1 := tree1()
 	v2["pod/db/memory.swap.current"] = "104857600\n"
 	v1["memory/pod/db/memory.stat"] += "total_swap 104857600\n"
 	for version, tr := range map[int]tree{1: v1, 2: v2} {

@@ -31,6 +31,7 @@ func (f *FS) Settings(path string) (Settings, error) {
 	if err := errors.Join(errCPU, errMemory); err != nil {
 		return Settings{}, err
 	}
+
 	var s Settings
 	var errWeight, errHigh error
 	s.MemoryHighBytes, errHigh = f.readHigh(memory.dir)
@@ -44,7 +45,9 @@ func (f *FS) Settings(path string) (Settings, error) {
 			errs = append(errs, ignoreMissing(err))
 			return text
 		}
-		s.NoSwap, s.CPUs, s.Mems = read("memory.swap.max") == "0", read("cpuset.cpus"), read("cpuset.mems")
+		s.NoSwap = read("memory.swap.max") == "0"
+		s.CPUs = read("cpuset.cpus")
+		s.Mems = read("cpuset.mems")
 	}
 	return s, gone(errors.Join(errs...))
 }
@@ -83,7 +86,8 @@ func (f *FS) GrowthOf(c change.FileChange) (*Growth, error) {
 		if err != nil {
 			return nil, gone(err)
 		}
-		from, to := millicoresIn(c.Old, now.period), millicoresIn(c.New, now.period)
+		from := millicoresIn(c.Old, now.period)
+		to := millicoresIn(c.New, now.period)
 		if !above(to, from) {
 			return nil, nil
 		}

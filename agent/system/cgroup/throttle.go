@@ -23,6 +23,7 @@ func (g *Group) CPUControl() (file change.FileChange, periodMicros, millicores i
 	if err != nil {
 		return file, 0, 0, err
 	}
+
 	own, err := g.fs.readCPULimit(at.dir)
 	if err != nil {
 		return file, 0, 0, err
@@ -30,16 +31,20 @@ func (g *Group) CPUControl() (file change.FileChange, periodMicros, millicores i
 	// The kernel rejects a limit below the burst, and writing the limit may change the burst. See
 	// burst.go.
 	if burst, err := g.fs.readBurst(at.dir, own); err != nil || burst > 0 {
-		return file, 0, 0, cmp.Or(err, fmt.Errorf("CPU burst is enabled (%s): disable it first, with `mooringctl resize INSTANCE --cpu-burst 0` or with the tool that set it", g.fs.burstFile()))
+		return file, 0, 0, cmp.Or(err,
+			fmt.Errorf("CPU burst is enabled (%s): disable it first, with `mooringctl resize INSTANCE --cpu-burst 0` or with the tool that set it", g.fs.burstFile()))
 	}
+
 	over, err := g.ancestors(g.controllerKey("cpu"), at)
 	if err != nil {
 		return file, 0, 0, err
 	}
+
 	all, err := g.allCPUs()
 	if err != nil {
 		return file, 0, 0, err
 	}
+
 	millicores = all * 1000
 	for _, p := range append([]location{at}, over...) {
 		limit, err := g.fs.cpuOf(p.dir)
@@ -50,6 +55,7 @@ func (g *Group) CPUControl() (file change.FileChange, periodMicros, millicores i
 			millicores = limit
 		}
 	}
+
 	name := "cpu.max"
 	if g.fs.version == 1 {
 		name = "cpu.cfs_quota_us"
@@ -108,7 +114,8 @@ func (g *Group) OwnLimits() (Own, error) {
 	case own.MemoryBytes == 0:
 		own.MemoryBytes = math.MaxInt64
 	}
-	own.QuotaMicros, own.PeriodMicros = l.quota, l.period
+	own.QuotaMicros = l.quota
+	own.PeriodMicros = l.period
 	if l.quota <= 0 {
 		own.QuotaMicros = -1
 		return own, nil
@@ -129,6 +136,7 @@ func (f *FS) maySwap(dir string, limit int64) (bool, error) {
 	if f.version == 1 {
 		name = "memory.memsw.limit_in_bytes"
 	}
+
 	v, err := readValue(filepath.Join(dir, name))
 	if errors.Is(err, os.ErrNotExist) {
 		return false, nil // the kernel has no swap accounting
@@ -223,10 +231,12 @@ func (g *Group) DiskControls() (map[string]change.FileChange, error) {
 	if g.fs.version == 2 {
 		controller = "io"
 	}
+
 	at, err := g.changeable(controller)
 	if err != nil {
 		return nil, err
 	}
+
 	files := map[string]change.FileChange{}
 	for _, key := range ioMaxKeys() {
 		name := "io.max"
@@ -234,7 +244,8 @@ func (g *Group) DiskControls() (map[string]change.FileChange, error) {
 			name = throttleFile(key)
 		}
 		if !isFile(filepath.Join(at.dir, name)) {
-			return nil, fmt.Errorf("%s: %w; the node's administrator must enable it in cgroup.subtree_control, from the root downward", name, notEnabled(os.ErrNotExist, controller))
+			return nil, fmt.Errorf("%s: %w; the node's administrator must enable it in cgroup.subtree_control, from the root downward",
+				name, notEnabled(os.ErrNotExist, controller))
 		}
 		files[key] = at.file(name, "")
 	}
@@ -243,7 +254,8 @@ func (g *Group) DiskControls() (map[string]change.FileChange, error) {
 
 // throttleFile returns the cgroup v1 file that corresponds to an io.max key.
 func throttleFile(key string) string {
-	direction, what := "read", key[1:]
+	direction := "read"
+	what := key[1:]
 	if key[0] == 'w' {
 		direction = "write"
 	}
@@ -296,6 +308,7 @@ func Held(c change.FileChange) (map[string]uint64, error) {
 	case "io.max":
 		return diskRequestsV2(dir, c.New)
 	}
+
 	if strings.HasPrefix(file, "blkio.throttle.") {
 		return diskRequestsV1(dir, file, c.New)
 	}
@@ -310,6 +323,7 @@ func diskRequestsV2(dir, limit string) (map[string]uint64, error) {
 	if err != nil {
 		return nil, gone(err)
 	}
+
 	held := map[string]uint64{}
 	for _, kind := range []string{"r", "w"} {
 		if strings.Contains(limit, " "+kind) {

@@ -130,12 +130,14 @@ func TestLoweredLimitsHoldAndAreCounted(t *testing.T) {
 
 		f := files["wiops"]
 		f.New = device + " riops=20 wiops=20"
-		c, h := change.Change{Class: change.File, File: &f}, Files{Yield: true}
+		c := change.Change{Class: change.File, File: &f}
+		h := Files{Yield: true}
 		require.NoError(t, h.Prepare(&c))
 		require.NoError(t, h.Apply(c))
 		put(t, child2+"/io.max", device+" wiops=500")
 		require.NoError(t, h.Revert(c))
-		require.Equal(t, device+" rbps=104857600 wbps=max riops=max wiops=500", get(t, child2, "io.max"), "what somebody else has set stays, and nothing else")
+		require.Equal(t, device+" rbps=104857600 wbps=max riops=max wiops=500", get(t, child2, "io.max"),
+			"what somebody else has set stays, and nothing else")
 	})
 }
 

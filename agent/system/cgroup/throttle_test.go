@@ -15,10 +15,15 @@ func TestWhatFaultsLower(t *testing.T) {
 	t.Run("on version 2", func(t *testing.T) {
 		tr := tree2()
 		for file, content := range map[string]string{
-			"pod/cpu.max": "150000 100000\n", "pod/db/cpu.max": "100000 50000\n", "pod/db/pids.max": "max\n", "pod/db/pids.current": "17\n", "pod/db/io.max": "",
+			"pod/cpu.max":         "150000 100000\n",
+			"pod/db/cpu.max":      "100000 50000\n",
+			"pod/db/pids.max":     "max\n",
+			"pod/db/pids.current": "17\n",
+			"pod/db/io.max":       "",
 		} {
 			tr[file] = content
 		}
+
 		root := tr.make(t, t.TempDir())
 		g := open(t, root, 2)
 		file, period, has, err := g.CPUControl()
@@ -57,12 +62,18 @@ func TestWhatFaultsLower(t *testing.T) {
 	t.Run("on version 1", func(t *testing.T) {
 		tr := tree1()
 		for file, content := range map[string]string{
-			"pids/pod/db/pids.max": "100\n", "pids/pod/db/pids.current": "17\n", "pids/pod/db/cgroup.procs": "100\n",
-			"blkio/pod/db/cgroup.procs": "100\n", "blkio/pod/db/blkio.throttle.read_bps_device": "", "blkio/pod/db/blkio.throttle.write_bps_device": "",
-			"blkio/pod/db/blkio.throttle.read_iops_device": "", "blkio/pod/db/blkio.throttle.write_iops_device": "",
+			"pids/pod/db/pids.max":                          "100\n",
+			"pids/pod/db/pids.current":                      "17\n",
+			"pids/pod/db/cgroup.procs":                      "100\n",
+			"blkio/pod/db/cgroup.procs":                     "100\n",
+			"blkio/pod/db/blkio.throttle.read_bps_device":   "",
+			"blkio/pod/db/blkio.throttle.write_bps_device":  "",
+			"blkio/pod/db/blkio.throttle.read_iops_device":  "",
+			"blkio/pod/db/blkio.throttle.write_iops_device": "",
 		} {
 			tr[file] = content
 		}
+
 		root := tr.make(t, t.TempDir())
 		f, err := New(root)
 		require.NoError(t, err)
@@ -70,6 +81,7 @@ func TestWhatFaultsLower(t *testing.T) {
 		for _, c := range []string{"cpu", "cpuset", "memory", "pids", "blkio"} {
 			paths[c] = "/pod/db"
 		}
+
 		g, err := f.Open(paths)
 		require.NoError(t, err)
 		file, _, has, err := g.CPUControl()
@@ -99,11 +111,15 @@ func TestALimitOfOneDeviceLeavesTheOthers(t *testing.T) {
 		require.NoError(t, checkIOMax(like))
 		require.NoError(t, checkIOMax(want), "what was there can be written back")
 	}
+
 	for like, want := range map[string]string{"8:0 5": "8:0 1048576", "8:16 5": "8:16 0"} {
 		require.Equal(t, want, partOfThrottle("8:0 1048576\n", like))
 		require.NoError(t, checkThrottle(want))
 	}
-	for _, bad := range []string{"", "8:0", "8:0 wiops", "8:0 wiops=0", "8:0 wiops=-1", "8:0 idle=1", "sda wiops=1", "8:0\nwiops=1 x", "8 wiops=1"} {
+
+	for _, bad := range []string{
+		"", "8:0", "8:0 wiops", "8:0 wiops=0", "8:0 wiops=-1", "8:0 idle=1", "sda wiops=1", "8:0\nwiops=1 x", "8 wiops=1",
+	} {
 		require.Error(t, checkIOMax(bad), "%q", bad)
 		require.Error(t, checkThrottle(bad), "%q", bad)
 	}
@@ -133,6 +149,7 @@ func TestAYieldingUndo(t *testing.T) {
 			}
 		})
 	}
+
 	for name, c := range map[string]struct{ since, want string }{
 		"nothing":                {"8:16 riops=5", "rbps=70 wbps=max riops=max wiops=9"},
 		"one of its limits":      {"8:0 wiops=500", "rbps=70 wbps=max riops=max wiops=500"},
@@ -157,6 +174,7 @@ func TestAYieldingUndo(t *testing.T) {
 			}
 		})
 	}
+
 	t.Run("a resize takes back whatever is there", func(t *testing.T) {
 		root := tree2().make(t, t.TempDir())
 		f := changeOf(t, root, "cpu.max", "50000 100000")
@@ -198,6 +216,7 @@ func TestThrottleCounters(t *testing.T) {
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, file), []byte(content), 0o644))
 	}
+
 	for _, c := range []struct {
 		file, limit string
 		want        uint64
@@ -214,6 +233,7 @@ func TestThrottleCounters(t *testing.T) {
 		}
 		require.Equal(t, c.want, sum, "%s of %q", c.file, c.limit)
 	}
+
 	_, err := Held(change.FileChange{Path: filepath.Join(dir, "gone/pids.max")})
 	require.ErrorIs(t, err, ErrGone)
 }

@@ -20,16 +20,19 @@ func (g *Group) planWeight(from, to int64) ([]change.FileChange, error) {
 	if err != nil || from == 0 || to == 0 {
 		return nil, err
 	}
+
 	scope, over, err := g.enclosing("cpu", at)
 	if err != nil {
 		return nil, err
 	}
+
 	all := append([]location{at}, scope...)
 	if has, err := g.fs.cpuOf(over[0].dir); err != nil {
 		return nil, err
 	} else if has == from && over[0].path != "/" {
 		all = append(all, over[0])
 	}
+
 	var changes []change.FileChange
 	for _, p := range all {
 		weight, err := g.fs.weightFormula(p, from)
@@ -64,6 +67,7 @@ func (g *Group) PlanPodWeight(millicores int64) ([]change.FileChange, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	want := sharesOf(millicores)
 	if g.fs.version == 2 {
 		want = linearWeight(want)
@@ -129,6 +133,7 @@ func (f *FS) formulaOf(has, millicores int64) func(shares int64) int64 {
 	if f.version == 1 {
 		formulas = []func(int64) int64{func(shares int64) int64 { return shares }}
 	}
+
 	for _, formula := range formulas {
 		if formula(sharesOf(millicores)) == has {
 			return formula

@@ -11,10 +11,16 @@ import (
 // two CPUs.
 func TestAPodsWeightGoesWithItsLimit(t *testing.T) {
 	limited := func(weight string) tree {
-		return tree{"pod/cpu.max": "200000 100000\n", "pod/db/cpu.max": "200000 100000\n", "pod/cpu.weight": weight, "pod/db/cpu.weight": weight}
+		return tree{
+			"pod/cpu.max":       "200000 100000\n",
+			"pod/db/cpu.max":    "200000 100000\n",
+			"pod/cpu.weight":    weight,
+			"pod/db/cpu.weight": weight,
+		}
 	}
 	beside := limited("79\n")
-	beside["pod/cpu.max"], beside["pod/cpu.weight"] = "250000 100000\n", "98\n"
+	beside["pod/cpu.max"] = "250000 100000\n"
+	beside["pod/cpu.weight"] = "98\n"
 	for name, c := range map[string]struct {
 		tree tree
 		size Size
@@ -47,7 +53,8 @@ func TestAPodsWeightGoesWithItsLimit(t *testing.T) {
 
 func TestSharesAreToldToTheRuntimeWhereTheyGoWithTheLimit(t *testing.T) {
 	tr := tree1()
-	tr["cpu/pod/db/cpu.cfs_quota_us"], tr["cpu/pod/db/cpu.shares"] = "50000\n", "512\n"
+	tr["cpu/pod/db/cpu.cfs_quota_us"] = "50000\n"
+	tr["cpu/pod/db/cpu.shares"] = "512\n"
 	root := tr.make(t, t.TempDir())
 	g := open(t, root, 1)
 	own, err := g.OwnLimits()

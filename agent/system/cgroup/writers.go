@@ -46,7 +46,14 @@ func NewWriters(procRoot string) (*Writers, error) {
 	if err != nil {
 		return nil, fmt.Errorf("watch for writers of control files: %w", err)
 	}
-	w := &Writers{proc: procRoot, fd: fd, events: os.NewFile(uintptr(fd), "fanotify"), files: map[string]watchedFile{}, last: map[string]writer{}}
+
+	w := &Writers{
+		proc:   procRoot,
+		fd:     fd,
+		events: os.NewFile(uintptr(fd), "fanotify"),
+		files:  map[string]watchedFile{},
+		last:   map[string]writer{},
+	}
 	go w.read()
 	return w, nil
 }
@@ -150,10 +157,12 @@ func (w *Writers) recordEvent(fd, pid int) {
 	if pid == os.Getpid() {
 		return
 	}
+
 	path, err := os.Readlink("/proc/self/fd/" + strconv.Itoa(fd))
 	if err != nil {
 		return
 	}
+
 	who := writer{pid, w.name(pid)}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -170,6 +179,7 @@ func (w *Writers) name(pid int) string {
 		if err != nil {
 			return "", 0
 		}
+
 		for line := range strings.Lines(string(b)) {
 			key, value, _ := strings.Cut(line, ":")
 			value = strings.TrimSpace(value)
@@ -186,6 +196,7 @@ func (w *Writers) name(pid int) string {
 	if name == "" {
 		return fmt.Sprintf("process %d, which has exited", pid)
 	}
+
 	if above, _ := read(parent); above != "" && parent > 1 {
 		return fmt.Sprintf("%s (process %d, child of %s)", name, pid, above)
 	}

@@ -28,7 +28,10 @@ func TestOnlyAllowedCommandsRun(t *testing.T) {
 	got, err := l.Resolve("stale-mount", map[string]string{"volume": "backup-1"})
 	require.NoError(t, err)
 	require.Equal(t, change.CommandRun{
-		Name: "stale-mount", Start: []string{"/bin/true", "block", "backup-1"}, Revert: []string{"/bin/true", "free", "backup-1"}, Timeout: 2 * time.Second,
+		Name:    "stale-mount",
+		Start:   []string{"/bin/true", "block", "backup-1"},
+		Revert:  []string{"/bin/true", "free", "backup-1"},
+		Timeout: 2 * time.Second,
 	}, got)
 	again, err := l.Resolve("stale-mount", map[string]string{"volume": "backup-2"})
 	require.NoError(t, err)
@@ -61,10 +64,13 @@ func TestOnlyAllowedCommandsRun(t *testing.T) {
 
 func TestAListIsReadStrictly(t *testing.T) {
 	for name, c := range map[string]struct{ old, fresh, says string }{
-		"an unknown field":          {`"help"`, `"shell"`, `unknown field "shell"`},
-		"a relative program":        {`"/bin/true", "block"`, `"true", "block"`, "start must start with the absolute path"},
-		"no way back":               {`, "revert": ["/bin/true", "free", "{volume}"]`, ``, "revert must start with the absolute path"},
-		"a part of an argument":     {`"free", "{volume}"`, `"free", "--on={volume}"`, `revert has the argument "--on={volume}", but a parameter must be a whole argument`},
+		"an unknown field":   {`"help"`, `"shell"`, `unknown field "shell"`},
+		"a relative program": {`"/bin/true", "block"`, `"true", "block"`, "start must start with the absolute path"},
+		"no way back":        {`, "revert": ["/bin/true", "free", "{volume}"]`, ``, "revert must start with the absolute path"},
+		"a part of an argument": {
+			`"free", "{volume}"`, `"free", "--on={volume}"`,
+			`revert has the argument "--on={volume}", but a parameter must be a whole argument`,
+		},
 		"an unknown parameter":      {`"free", "{volume}"`, `"free", "{disk}"`, `"{disk}", but a parameter must be a whole argument`},
 		"a long timeout":            {`"2s"`, `"1m"`, `timeout "1m" must be a duration of at most 10s`},
 		"no pattern":                {`"backup-[0-9]|-f|all"`, `""`, `parameter "volume" has no valid pattern`},
@@ -79,6 +85,7 @@ func TestAListIsReadStrictly(t *testing.T) {
 			require.ErrorContains(t, err, c.says)
 		})
 	}
+
 	_, err := parse([]byte("[]"))
 	require.ErrorContains(t, err, "contains no command")
 }
@@ -112,9 +119,11 @@ func TestCommandWritableByOthersIsRejected(t *testing.T) {
 		}
 		require.NoError(t, os.Chmod(path, info.Mode()))
 	}
+
 	_, err = Read(filepath.Dir(list))
 	require.ErrorContains(t, err, "is not a regular file")
-	require.ErrorContains(t, Handler{}.Prepare(&change.Change{Command: &change.CommandRun{Start: []string{list}, Revert: []string{list}}}), "cannot run")
+	require.ErrorContains(t, Handler{}.Prepare(&change.Change{Command: &change.CommandRun{Start: []string{list}, Revert: []string{list}}}),
+		"cannot run")
 }
 
 func TestReadOnlyMountSkipsModeCheckButNotOwnerCheck(t *testing.T) {
@@ -178,6 +187,7 @@ func TestCommandDoesNotInheritAgentProtection(t *testing.T) {
 	if os.WriteFile(score, []byte("0"), 0) != nil {
 		want = "1000\n" // a desktop's session allows no less than its own
 	}
+
 	// To have less than 0, as the agent has, takes a capability; to have more does not.
 	require.NoError(t, os.WriteFile(score, []byte("1000"), 0))
 	c, said := faulty(t, "/usr/bin/cat "+score+" >>$1", "/usr/bin/cat "+score+" >>$1")
@@ -201,6 +211,7 @@ func TestRevertRunsOnce(t *testing.T) {
 	for i := range errs {
 		both.Go(func() { errs[i] = Handler{}.Revert(c) })
 	}
+
 	both.Wait()
 	require.Equal(t, []error{nil, nil}, errs)
 	require.Equal(t, "start\nrevert\n", said())
@@ -233,7 +244,8 @@ func TestRevertWaitsForLeftoverApplyProcesses(t *testing.T) {
 }
 
 func TestAProgramThatFailsSaysWhy(t *testing.T) {
-	c, said := faulty(t, "exit 0", `echo tried >>$1; i=0; while [ $i -lt 2000 ]; do echo "line $i"; i=$((i+1)); done; echo no such volume >&2; exit 3`)
+	c, said := faulty(t, "exit 0",
+		`echo tried >>$1; i=0; while [ $i -lt 2000 ]; do echo "line $i"; i=$((i+1)); done; echo no such volume >&2; exit 3`)
 	require.NoError(t, Handler{}.Apply(c))
 	for i := range 2 {
 		err := Handler{}.Revert(c)

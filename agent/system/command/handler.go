@@ -27,6 +27,7 @@ func (h Handler) Prepare(c *change.Change) error {
 	if r.Debt == "" {
 		r.Debt = filepath.Join(h.Dir, rand.Text())
 	}
+
 	for _, program := range []string{r.Start[0], r.Revert[0]} {
 		if err := checkRootOwned(program); err != nil {
 			return fmt.Errorf("command %q: %w", r.Name, err)
@@ -65,6 +66,7 @@ func (h Handler) Revert(c change.Change) error {
 	if err := lock(marker, r.Timeout); err != nil {
 		return fmt.Errorf("lock the pending rollback of command %q: %w", r.Name, err)
 	}
+
 	if !Owed(r) {
 		return unlock(marker) // another process has already reverted the command
 	}
@@ -89,10 +91,12 @@ func createMarker(path string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, fmt.Errorf("make directory of debts: %w", err)
 	}
+
 	marker, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("make debt: %w", err)
 	}
+
 	dir, err := os.Open(filepath.Dir(path))
 	if err == nil {
 		err = errors.Join(lock(marker, 0), marker.Sync(), dir.Sync(), dir.Close())

@@ -59,6 +59,7 @@ func Read(path string) (List, error) {
 	if err := checkRootOwned(path); err != nil {
 		return nil, fmt.Errorf("file of commands: %w", err)
 	}
+
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("open file of commands: %w", err)
@@ -68,9 +69,11 @@ func Read(path string) (List, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read file of commands: %w", err)
 	}
+
 	if len(data) > maxFile {
 		return nil, fmt.Errorf("the command file is larger than %d bytes", maxFile)
 	}
+
 	l, err := parse(data)
 	if err != nil {
 		return nil, fmt.Errorf("file of commands %s: %w", path, err)
@@ -88,9 +91,11 @@ func parse(data []byte) (List, error) {
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return nil, errors.New("unexpected content after the list")
 	}
+
 	if len(l) == 0 {
 		return nil, errors.New("the list contains no command")
 	}
+
 	var errs []error
 	known := map[string]bool{}
 	for i := range l {
@@ -172,23 +177,28 @@ func (l List) Names() []string {
 func (l List) Resolve(name string, arguments map[string]string) (change.CommandRun, error) {
 	i := slices.IndexFunc(l, func(c Allowed) bool { return c.Name == name })
 	if i < 0 {
-		return change.CommandRun{}, fmt.Errorf("this node does not allow command %q; allowed commands: %s", name, strings.Join(l.Names(), ", "))
+		return change.CommandRun{}, fmt.Errorf("this node does not allow command %q; allowed commands: %s", name,
+			strings.Join(l.Names(), ", "))
 	}
+
 	c := &l[i]
 	var errs []error
 	for _, p := range c.Parameters {
 		value, ok := arguments[p.Name]
 		switch {
 		case !ok:
-			errs = append(errs, fmt.Errorf("command %q requires the argument %q (%s)", name, p.Name, strings.TrimSpace(p.Help+" "+p.Pattern)))
+			errs = append(errs,
+				fmt.Errorf("command %q requires the argument %q (%s)", name, p.Name, strings.TrimSpace(p.Help+" "+p.Pattern)))
 		case !c.patterns[p.Name].MatchString(value):
 			errs = append(errs, fmt.Errorf("argument %q of command %q is %q and must match %s", p.Name, name, value, p.Pattern))
 		case strings.HasPrefix(value, "-"):
-			errs = append(errs, fmt.Errorf("argument %q of command %q is %q, which the program would read as an option", p.Name, name, value))
+			errs = append(errs,
+				fmt.Errorf("argument %q of command %q is %q, which the program would read as an option", p.Name, name, value))
 		case strings.ContainsRune(value, 0):
 			errs = append(errs, fmt.Errorf("argument %q of command %q is %q, which cannot be passed to a program", p.Name, name, value))
 		}
 	}
+
 	for _, given := range slices.Sorted(maps.Keys(arguments)) {
 		if c.patterns[given] == nil {
 			errs = append(errs, fmt.Errorf("command %q has no argument %q", name, given))

@@ -52,7 +52,8 @@ func checkPermissions(at string, owner int, mode fs.FileMode, readOnly bool) err
 		return fmt.Errorf("%s belongs to user %d, who could change what runs as root: make root its owner", at, owner)
 	// In a sticky directory only the owner of a file can replace it.
 	case !readOnly && mode.Perm()&0o022 != 0 && mode&fs.ModeSticky == 0:
-		return fmt.Errorf("users other than root could change what runs as root: %s has mode %v; remove write permission for group and others", at, mode)
+		return fmt.Errorf(
+			"users other than root could change what runs as root: %s has mode %v; remove write permission for group and others", at, mode)
 	}
 	return nil
 }

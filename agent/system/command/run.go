@@ -35,8 +35,10 @@ func run(r *change.CommandRun, program []string, marker *os.File) error {
 	defer cancel()
 	var output tail
 	cmd := exec.CommandContext(ctx, program[0], program[1:]...)
-	cmd.Dir, cmd.Env = "/", environment(r)
-	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.Dir = "/"
+	cmd.Env = environment(r)
+	cmd.Stdout = &output
+	cmd.Stderr = &output
 	cmd.ExtraFiles = []*os.File{marker}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: unix.SIGKILL}
 	cmd.Cancel = func() error { return unix.Kill(-cmd.Process.Pid, unix.SIGKILL) }
@@ -45,6 +47,7 @@ func run(r *change.CommandRun, program []string, marker *os.File) error {
 	if err == nil {
 		err = cmd.Wait()
 	}
+
 	if ctx.Err() != nil {
 		err = fmt.Errorf("timed out after %v and was killed", r.Timeout)
 	}
@@ -90,10 +93,12 @@ func environment(r *change.CommandRun) []string {
 	if r.PodUID != "" {
 		env = append(env, "MOORING_POD_UID="+r.PodUID)
 	}
+
 	var st unix.Stat_t
 	if err := unix.Stat(r.Group.Path, &st); err != nil || st.Ino != r.Group.ID {
 		return env
 	}
+
 	env = append(env, "MOORING_CGROUP="+r.Group.Path)
 	if cgroupContains(r.Group.Path, r.PID) {
 		env = append(env, "MOORING_PID="+strconv.Itoa(r.PID))

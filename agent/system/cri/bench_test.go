@@ -21,6 +21,7 @@ func BenchmarkCreateContainer(b *testing.B) {
 	for i := range containers - 1 {
 		places[Container{fmt.Sprintf("uid-of-another-%d", i), "server"}] = place
 	}
+
 	r.Keep(places, time.Now())
 	n.asks(b, "0-3 0")
 	b.Run(fmt.Sprintf("%d_places", containers), func(b *testing.B) {

@@ -106,7 +106,16 @@ func New(mode, socket, root string, log *slog.Logger) *Runtime {
 		}
 		all = []string{socket}
 	}
-	return &Runtime{mode: mode, root: root, sockets: all, log: log.With("component", "cri"), cpusets: map[Container]cpusetRecord{}, pinnedAtCreation: map[Container]bool{}, description: notConnectedYet}
+
+	return &Runtime{
+		mode:             mode,
+		root:             root,
+		sockets:          all,
+		log:              log.With("component", "cri"),
+		cpusets:          map[Container]cpusetRecord{},
+		pinnedAtCreation: map[Container]bool{},
+		description:      notConnectedYet,
+	}
 }
 
 // Keep records the cpusets of the running containers, for use on updates and restarts. An entry expires
@@ -126,6 +135,7 @@ func (r *Runtime) Keep(all map[Container]Place, now time.Time) {
 		}
 		r.cpusets[c] = cpusetRecord{begins, p, now}
 	}
+
 	for c, p := range r.cpusets {
 		if now.Sub(p.seen) > cpusetRetention {
 			delete(r.cpusets, c)
@@ -211,7 +221,9 @@ func (r *Runtime) pinsAtCreation() bool {
 func (r *Runtime) setConnection(t backend, how string) {
 	r.mu.Lock()
 	changed := r.description != how
-	r.updater, r.description, r.wasConnected = t, how, r.wasConnected || t != nil
+	r.updater = t
+	r.description = how
+	r.wasConnected = r.wasConnected || t != nil
 	r.mu.Unlock()
 	if changed { // log outside the lock, so that a slow log cannot block NRI events
 		r.log.Info("container runtime", "how", how)
@@ -223,7 +235,8 @@ func (r *Runtime) setConnection(t backend, how string) {
 // ever reachable, and returns ErrAway if the runtime is temporarily disconnected.
 func (r *Runtime) Tell(ctx context.Context, id string, p Place, l Limits) error {
 	r.mu.Lock()
-	t, away := r.updater, r.mode != Off && (r.wasConnected || r.description == notConnectedYet)
+	t := r.updater
+	away := r.mode != Off && (r.wasConnected || r.description == notConnectedYet)
 	r.mu.Unlock()
 	if t == nil && away {
 		return ErrAway
@@ -231,6 +244,7 @@ func (r *Runtime) Tell(ctx context.Context, id string, p Place, l Limits) error 
 	if t == nil {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	// The runtime reports this update to the plug-in before it answers, so mu must not be held here.
@@ -249,6 +263,7 @@ func (r *Runtime) Once(ctx context.Context, id string, p Place, l Limits) error 
 	if r.mode == Off {
 		return nil
 	}
+
 	socket, err := r.socket(ctx)
 	if errors.Is(err, errNoRuntime) {
 		return nil
@@ -256,6 +271,7 @@ func (r *Runtime) Once(ctx context.Context, id string, p Place, l Limits) error 
 	if err != nil {
 		return err
 	}
+
 	c, conn, err := dial(socket)
 	if err != nil {
 		return err
@@ -265,6 +281,7 @@ func (r *Runtime) Once(ctx context.Context, id string, p Place, l Limits) error 
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	return b.update(ctx, id, p, l)
@@ -277,10 +294,12 @@ func (r *Runtime) Run(ctx context.Context) error {
 		<-ctx.Done()
 		return nil
 	}
+
 	var plugin sync.WaitGroup
 	if r.mode != CRI {
 		plugin.Go(func() { r.answerEvents(ctx) })
 	}
+
 	reconnect(ctx, func() { r.setConnection(nil, "cannot send updates to the container runtime: "+r.client(ctx).Error()) })
 	plugin.Wait()
 	return nil
@@ -288,7 +307,10 @@ func (r *Runtime) Run(ctx context.Context) error {
 
 // reconnect calls connect, which blocks while it is connected, with backoff until ctx ends.
 func reconnect(ctx context.Context, connect func()) {
-	const first, last = time.Second, time.Minute
+	const (
+		first = time.Second
+		last  = time.Minute
+	)
 	for wait := first; ctx.Err() == nil; wait = min(2*wait, last) {
 		begun := time.Now()
 		connect()
@@ -308,7 +330,8 @@ var ErrAway = errors.New("the container runtime is not connected")
 const notConnectedYet = "not connected yet"
 
 func dial(socket string) (client, *grpc.ClientConn, error) {
-	conn, err := grpc.NewClient("unix:"+socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithUnaryInterceptor(retryV1alpha2))
+	conn, err := grpc.NewClient("unix:"+socket, grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithUnaryInterceptor(retryV1alpha2))
 	if err != nil {
 		return client{}, nil, fmt.Errorf("connect to the container runtime: %w", err)
 	}
@@ -317,7 +340,9 @@ func dial(socket string) (client, *grpc.ClientConn, error) {
 
 // retryV1alpha2 retries an unimplemented call with CRI v1alpha2, for containerd up to 1.5 and CRI-O up to
 // 1.19. The messages used here are identical in both versions.
-func retryV1alpha2(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, o ...grpc.CallOption) error {
+func retryV1alpha2(
+	ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, o ...grpc.CallOption,
+) error {
 	err := invoke(ctx, method, req, reply, conn, o...)
 	if status.Code(err) != codes.Unimplemented {
 		return err
@@ -335,6 +360,7 @@ func (r *Runtime) client(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	c, conn, err := dial(socket)
 	if err != nil {
 		return err
@@ -345,6 +371,7 @@ func (r *Runtime) client(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		r.setConnection(b, how)
 		select {
 		case <-ctx.Done():
@@ -365,9 +392,17 @@ func (c client) update(ctx context.Context, id string, p Place, l Limits) error 
 	if l.MemoryHighBytes > 0 {
 		unified = map[string]string{"memory.high": strconv.FormatInt(l.MemoryHighBytes, 10)}
 	}
-	_, err := c.UpdateContainerResources(ctx, &runtime.UpdateContainerResourcesRequest{ContainerId: id, Linux: &runtime.LinuxContainerResources{
-		CpusetCpus: p.CPUs, CpusetMems: p.Mems, CpuQuota: l.CPUQuotaMicros, CpuPeriod: l.CPUPeriodMicros, CpuShares: l.CPUShares, MemoryLimitInBytes: l.MemoryBytes,
-		MemorySwapLimitInBytes: l.MemorySwapBytes, Unified: unified,
-	}})
+
+	_, err := c.UpdateContainerResources(ctx,
+		&runtime.UpdateContainerResourcesRequest{ContainerId: id, Linux: &runtime.LinuxContainerResources{
+			CpusetCpus:             p.CPUs,
+			CpusetMems:             p.Mems,
+			CpuQuota:               l.CPUQuotaMicros,
+			CpuPeriod:              l.CPUPeriodMicros,
+			CpuShares:              l.CPUShares,
+			MemoryLimitInBytes:     l.MemoryBytes,
+			MemorySwapLimitInBytes: l.MemorySwapBytes,
+			Unified:                unified,
+		}})
 	return err
 }

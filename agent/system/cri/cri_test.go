@@ -85,11 +85,13 @@ func relay(t *testing.T, from, to string) (end func()) {
 		if err != nil {
 			return
 		}
+
 		out, err := net.Dial("unix", to)
 		if err != nil {
 			in.Close()
 			return
 		}
+
 		ends <- in
 		ends <- out
 		go func() { _, _ = io.Copy(in, out) }() // until one is closed
@@ -135,7 +137,8 @@ func TestContainerStartsPinned(t *testing.T) {
 	require.False(t, r.Born(orders))
 	require.Empty(t, n.create(t, Container{"uid-2", "server"}, nil), "nobody else is touched")
 	require.Empty(t, n.create(t, Container{"uid-1", "sidecar"}, nil))
-	require.Empty(t, n.create(t, orders, &api.LinuxResources{Cpu: &api.LinuxCPU{Cpus: "4-7"}}), "what the kubelet or another plug-in chose stays")
+	require.Empty(t, n.create(t, orders, &api.LinuxResources{Cpu: &api.LinuxCPU{Cpus: "4-7"}}),
+		"what the kubelet or another plug-in chose stays")
 
 	t.Run("and stays there when its limits change", func(t *testing.T) {
 		reply, err := n.UpdateContainer(t.Context(), &api.UpdateContainerRequest{
@@ -152,7 +155,9 @@ func TestContainerStartsPinned(t *testing.T) {
 		r.Keep(map[Container]Place{orders: {CPUs: "4-7", Mems: "0-1", Passing: true}}, now)
 		defer r.Keep(map[Container]Place{orders: place}, now)
 		reply, err := n.UpdateContainer(t.Context(), &api.UpdateContainerRequest{
-			Pod: &api.PodSandbox{Uid: orders.PodUID}, Container: &api.Container{Id: "c1", Name: orders.Name}, LinuxResources: &api.LinuxResources{},
+			Pod:            &api.PodSandbox{Uid: orders.PodUID},
+			Container:      &api.Container{Id: "c1", Name: orders.Name},
+			LinuxResources: &api.LinuxResources{},
 		})
 		require.NoError(t, err)
 		require.Len(t, reply.GetUpdate(), 1)
@@ -164,12 +169,15 @@ func TestContainerStartsPinned(t *testing.T) {
 		events := make(chan *api.UpdateContainerResponse, 1)
 		o.during = func(ctx context.Context) error {
 			reply, err := n.UpdateContainer(ctx, &api.UpdateContainerRequest{
-				Pod: &api.PodSandbox{Uid: orders.PodUID}, Container: &api.Container{Id: "c1", Name: orders.Name}, LinuxResources: &api.LinuxResources{},
+				Pod:            &api.PodSandbox{Uid: orders.PodUID},
+				Container:      &api.Container{Id: "c1", Name: orders.Name},
+				LinuxResources: &api.LinuxResources{},
 			})
 			events <- reply
 			return err
 		}
-		require.NoError(t, r.Tell(t.Context(), "c1", Place{}, Limits{CPUQuotaMicros: 50_000, CPUPeriodMicros: 100_000, MemoryBytes: 1 << 30}))
+		require.NoError(t,
+			r.Tell(t.Context(), "c1", Place{}, Limits{CPUQuotaMicros: 50_000, CPUPeriodMicros: 100_000, MemoryBytes: 1 << 30}))
 		got := <-o.asked
 		require.Equal(t, "c1", got.GetContainerId())
 		require.EqualValues(t, 50_000, got.GetLinux().GetCpuQuota())
@@ -227,7 +235,8 @@ func TestTheRuntimeIsAnsweredWhileOthersAreWaitedFor(t *testing.T) {
 			t.Fatal("whoever asks would wait, too")
 		}
 		r.mu.Unlock()
-		a, _, err := (&plugin{Runtime: r}).CreateContainer(t.Context(), &api.PodSandbox{Uid: orders.PodUID}, &api.Container{Name: orders.Name})
+		a, _, err := (&plugin{Runtime: r}).CreateContainer(t.Context(), &api.PodSandbox{Uid: orders.PodUID},
+			&api.Container{Name: orders.Name})
 		require.NoError(t, err)
 		require.Equal(t, place.CPUs, a.GetLinux().GetResources().GetCpu().GetCpus())
 	}
@@ -253,7 +262,9 @@ func (o *old) Version(context.Context, *runtime.VersionRequest) (*runtime.Versio
 	return &runtime.VersionResponse{RuntimeName: "containerd", RuntimeVersion: "v1.3.0"}, nil
 }
 
-func (o *old) UpdateContainerResources(ctx context.Context, r *runtime.UpdateContainerResourcesRequest) (*runtime.UpdateContainerResourcesResponse, error) {
+func (o *old) UpdateContainerResources(
+	ctx context.Context, r *runtime.UpdateContainerResourcesRequest,
+) (*runtime.UpdateContainerResourcesResponse, error) {
 	o.asked <- r
 	if o.during != nil {
 		return &runtime.UpdateContainerResourcesResponse{}, o.during(ctx)
@@ -303,7 +314,8 @@ func TestThePluginAnswersEventsWithoutACRISocket(t *testing.T) {
 	r := begin(t, Auto, root)
 	r.Keep(map[Container]Place{orders: place}, time.Now())
 	n.asks(t, "0-3 0")
-	require.Eventually(t, func() bool { how, _ := r.How(); return strings.Contains(how, "--runtime-socket") }, time.Minute, time.Millisecond)
+	require.Eventually(t, func() bool { how, _ := r.How(); return strings.Contains(how, "--runtime-socket") }, time.Minute,
+		time.Millisecond)
 	require.Equal(t, Off, r.Way())
 	require.NoError(t, r.Tell(t.Context(), "c1", place, Limits{}))
 }
@@ -327,7 +339,11 @@ func olderIsTold(t *testing.T, service string) {
 
 func TestWithoutARuntimeNothingIsTold(t *testing.T) {
 	root, _ := host(t, "none/none")
-	for mode, says := range map[string]string{Auto: "no CRI socket found at /run/k3s/containerd/containerd.sock, ", NRI: "no CRI socket found", Off: "switched off"} {
+	for mode, says := range map[string]string{
+		Auto: "no CRI socket found at /run/k3s/containerd/containerd.sock, ",
+		NRI:  "no CRI socket found",
+		Off:  "switched off",
+	} {
 		r := begin(t, mode, root)
 		require.Eventually(t, func() bool { how, _ := r.How(); return how != notConnectedYet }, 10*time.Second, time.Millisecond)
 		how, ok := r.How()
@@ -340,7 +356,11 @@ func TestWithoutARuntimeNothingIsTold(t *testing.T) {
 }
 
 func TestTheSocketOfTheRuntimeIsFound(t *testing.T) {
-	const k3s, isulad, own = "run/k3s/containerd/containerd.sock", "run/isulad.sock", "run/own/containerd.sock"
+	const (
+		k3s    = "run/k3s/containerd/containerd.sock"
+		isulad = "run/isulad.sock"
+		own    = "run/own/containerd.sock"
+	)
 	for name, c := range map[string]struct {
 		there       []string
 		asked, want string
@@ -357,11 +377,13 @@ func TestTheSocketOfTheRuntimeIsFound(t *testing.T) {
 				require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(root, s)), 0o755))
 				require.NoError(t, os.WriteFile(filepath.Join(root, s), nil, 0o600))
 			}
+
 			got, err := New(CRI, c.asked, root, slog.New(slog.DiscardHandler)).socket(t.Context())
 			if c.want == "" {
 				require.ErrorIs(t, err, errNoRuntime)
 				return
 			}
+
 			require.NoError(t, err)
 			require.Equal(t, filepath.Join(root, c.want), got)
 		})

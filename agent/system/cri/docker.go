@@ -44,6 +44,7 @@ func (d dockerClient) update(ctx context.Context, id string, p Place, l Limits) 
 			return err
 		}
 	}
+
 	body, err := json.Marshal(dockerResources{
 		Quota: l.CPUQuotaMicros, Period: l.CPUPeriodMicros, Shares: l.CPUShares, CPUs: p.CPUs, Mems: p.Mems,
 		Memory: l.MemoryBytes, MemorySwap: cmp.Or(l.MemorySwapBytes, l.MemoryBytes),
@@ -66,7 +67,9 @@ func (d dockerClient) spec(ctx context.Context, id string) (*Spec, error) {
 	if err := d.call(ctx, http.MethodGet, "/containers/"+url.PathEscape(id)+"/json", nil, &container); err != nil {
 		return nil, fmt.Errorf("inspect container %.12s: %w", id, err)
 	}
-	s, r := &Spec{}, container.HostConfig
+
+	s := &Spec{}
+	r := container.HostConfig
 	s.setCPU(&specs.LinuxCPU{Quota: &r.Quota, Period: new(uint64(r.Period)), Cpus: r.CPUs, Mems: r.Mems})
 	s.setMemory(&specs.LinuxMemory{Limit: &r.Memory, Swap: &r.MemorySwap})
 	for _, m := range container.Mounts {
@@ -81,6 +84,7 @@ func (d dockerClient) call(ctx context.Context, method, route string, body []byt
 	if err != nil {
 		return err
 	}
+
 	request.Header.Set("Content-Type", "application/json")
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", d.socket)

@@ -62,6 +62,7 @@ func dockerNode(t *testing.T, endpoints ...endpoint) (*Runtime, chan string) {
 		go server.Serve(listen(e.socket))
 		t.Cleanup(server.Stop)
 	}
+
 	engine := http.NewServeMux()
 	engine.HandleFunc("GET /version", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") })
 	engine.HandleFunc("POST /containers/c1/update", func(w http.ResponseWriter, r *http.Request) {

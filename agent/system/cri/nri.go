@@ -39,6 +39,7 @@ func (r *Runtime) plugIn(ctx context.Context, socket string) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNoNRI, err)
 	}
+
 	lost := make(chan struct{})
 	// Index 99 makes this plug-in run last, so that it sees the other plug-ins' changes.
 	p, err := stub.New(&plugin{r}, stub.WithPluginName("mooring"), stub.WithPluginIdx("99"), stub.WithConnection(conn),
@@ -46,6 +47,7 @@ func (r *Runtime) plugIn(ctx context.Context, socket string) error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("create the NRI plug-in: %w", err), conn.Close())
 	}
+
 	// Start ignores ctx after it has registered, so wait for it with a timeout.
 	started := make(chan error, 1)
 	go func() { started <- p.Start(context.WithoutCancel(ctx)) }()
@@ -56,9 +58,11 @@ func (r *Runtime) plugIn(ctx context.Context, socket string) error {
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
+
 	if err != nil {
 		return errors.Join(fmt.Errorf("register with the container runtime: %w", err), conn.Close())
 	}
+
 	r.setPluggedIn(true)
 	defer r.setPluggedIn(false)
 	r.log.Info("the NRI plug-in is registered")
@@ -82,17 +86,22 @@ func (r *Runtime) setPluggedIn(is bool) {
 type plugin struct{ *Runtime }
 
 // CreateContainer applies the recorded cpuset to a new container, unless it already has one.
-func (p *plugin) CreateContainer(_ context.Context, pod *api.PodSandbox, c *api.Container) (*api.ContainerAdjustment, []*api.ContainerUpdate, error) {
-	name, limits := Container{pod.GetUid(), c.GetName()}, c.GetLinux().GetResources()
+func (p *plugin) CreateContainer(
+	_ context.Context, pod *api.PodSandbox, c *api.Container,
+) (*api.ContainerAdjustment, []*api.ContainerUpdate, error) {
+	name := Container{pod.GetUid(), c.GetName()}
+	limits := c.GetLinux().GetResources()
 	at := p.initialCpuset(name)
 	if at.CPUs == "" || hasCpuset(limits) {
 		return nil, nil, nil
 	}
+
 	restart := Restart{name, at, limits.GetMemory().GetLimit().GetValue(), allowsHugePages(limits)}
 	if p.admit != nil && !p.admit(restart) {
 		p.Keep(map[Container]Place{name: {}}, time.Now()) // or the next update would apply the cpuset
 		return nil, nil, nil
 	}
+
 	a := &api.ContainerAdjustment{}
 	a.SetLinuxCPUSetCPUs(at.CPUs)
 	a.SetLinuxCPUSetMems(at.Mems)
@@ -103,7 +112,9 @@ func (p *plugin) CreateContainer(_ context.Context, pod *api.PodSandbox, c *api.
 }
 
 // UpdateContainer preserves a container's cpuset when another client changes its limits.
-func (p *plugin) UpdateContainer(_ context.Context, pod *api.PodSandbox, c *api.Container, wanted *api.LinuxResources) ([]*api.ContainerUpdate, error) {
+func (p *plugin) UpdateContainer(
+	_ context.Context, pod *api.PodSandbox, c *api.Container, wanted *api.LinuxResources,
+) ([]*api.ContainerUpdate, error) {
 	at := p.Now(Container{pod.GetUid(), c.GetName()})
 	if at.CPUs == "" || hasCpuset(wanted) {
 		return nil, nil

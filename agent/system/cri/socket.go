@@ -47,12 +47,14 @@ func (r *Runtime) socket(ctx context.Context) (string, error) {
 	if len(found) == 0 {
 		return "", fmt.Errorf("%w at %s: specify its path with --runtime-socket", errNoRuntime, strings.Join(r.sockets, ", "))
 	}
+
 	ambiguous := len(found) > 1 && (slices.Contains(found, dockershimSocket) || slices.Contains(found, criDockerdSocket))
 	for _, s := range found {
 		if path := filepath.Join(r.root, s); !ambiguous || runsPods(ctx, path) {
 			return path, nil
 		}
 	}
+
 	return "", fmt.Errorf("none of %s reports a running pod: specify the kubelet's CRI socket with --runtime-socket",
 		strings.Join(found, ", "))
 }
@@ -78,10 +80,12 @@ func (r *Runtime) identify(ctx context.Context, c client, socket string) (backen
 	if err != nil {
 		return nil, "", fmt.Errorf("query the runtime version: %w", err)
 	}
+
 	how := v.GetRuntimeName() + " " + v.GetRuntimeVersion() + " receives updates through "
 	if v.GetRuntimeName() != "docker" {
 		return c, how + "CRI", nil
 	}
+
 	d := dockerClient{c, filepath.Base(socket) == filepath.Base(dockershimSocket), filepath.Join(r.root, dockerSocket)}
 	// Without the Engine API, an update could lack the memory limit, and Docker would restore the previous one.
 	err = d.call(ctx, "GET", "/version", nil, &struct{}{})

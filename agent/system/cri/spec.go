@@ -65,6 +65,7 @@ func parseSpec(info string) (*Spec, error) {
 	if info == "" {
 		return nil, errNoSpec
 	}
+
 	var status struct {
 		RuntimeSpec struct {
 			Mounts []specs.Mount `json:"mounts"`
@@ -74,15 +75,18 @@ func parseSpec(info string) (*Spec, error) {
 	if err := json.Unmarshal([]byte(info), &status); err != nil {
 		return nil, fmt.Errorf("decode the container's OCI spec: %w", err)
 	}
+
 	linux := status.RuntimeSpec.Linux
 	if linux == nil {
 		return nil, errNoSpec
 	}
+
 	s := &Spec{CgroupPath: cgroupPath(linux.CgroupsPath)}
 	if r := linux.Resources; r != nil {
 		s.setCPU(r.CPU)
 		s.setMemory(r.Memory)
 	}
+
 	for _, m := range status.RuntimeSpec.Mounts {
 		if m.Type == "bind" || slices.Contains(m.Options, "bind") || slices.Contains(m.Options, "rbind") {
 			readOnly := slices.Contains(m.Options, "ro") || slices.Contains(m.Options, "rro")
@@ -97,7 +101,8 @@ func (s *Spec) setCPU(cpu *specs.LinuxCPU) {
 		return
 	}
 	const defaultPeriod = 100_000
-	s.CPUs, s.Mems = cpu.Cpus, cpu.Mems
+	s.CPUs = cpu.Cpus
+	s.Mems = cpu.Mems
 	s.CPUMillicores = max(valueOf(cpu.Quota), 0) * 1000 / int64(cmp.Or(valueOf(cpu.Period), defaultPeriod))
 }
 
@@ -110,6 +115,7 @@ func (s *Spec) setMemory(memory *specs.LinuxMemory) {
 	if limit := valueOf(memory.Limit); limit > 0 && limit < unlimited {
 		s.MemoryBytes = limit
 	}
+
 	switch both := valueOf(memory.Swap); {
 	case both < 0:
 		s.SwapBytes = -1
@@ -134,6 +140,7 @@ func cgroupPath(cgroupsPath string) string {
 		}
 		return path.Clean(cgroupsPath)
 	}
+
 	// Each dash in the name of a slice is one level: a-b.slice is in a.slice.
 	dir := "/"
 	if slice := strings.TrimSuffix(path.Base(cmp.Or(parts[0], "system.slice")), ".slice"); slice != "-" {

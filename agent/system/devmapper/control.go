@@ -97,10 +97,13 @@ func (c control) close() { _ = c.file.Close() } // nothing is written to it
 // call runs one ioctl and returns the response's header and data.
 func (c control) call(number uintptr, h header, data []byte) (header, []byte, error) {
 	buffer := make([]byte, headerSize+max(len(data), bufferSize))
-	h.Version, h.DataSize, h.DataStart = [3]uint32{4}, uint32(len(buffer)), uint32(headerSize)
+	h.Version = [3]uint32{4}
+	h.DataSize = uint32(len(buffer))
+	h.DataStart = uint32(headerSize)
 	if _, err := binary.Encode(buffer, binary.NativeEndian, h); err != nil {
 		return h, nil, fmt.Errorf("encode call: %w", err)
 	}
+
 	copy(buffer[headerSize:], data)
 	// _IOWR(DM_IOCTL, number, struct dm_ioctl)
 	request := 3<<30 | uintptr(headerSize)<<16 | 0xfd<<8 | number
@@ -112,6 +115,7 @@ func (c control) call(number uintptr, h header, data []byte) (header, []byte, er
 	if errno != 0 {
 		return h, nil, errno
 	}
+
 	if _, err := binary.Decode(buffer, binary.NativeEndian, &h); err != nil {
 		return h, nil, fmt.Errorf("decode answer: %w", err)
 	}
@@ -127,7 +131,8 @@ func (c control) call(number uintptr, h header, data []byte) (header, []byte, er
 func interruptAfter(timeout time.Duration, invalidate func(), do func() syscall.Errno) syscall.Errno {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	thread, done := unix.Gettid(), make(chan struct{})
+	thread := unix.Gettid()
+	done := make(chan struct{})
 	var watch sync.WaitGroup
 	watch.Go(func() {
 		late := time.NewTicker(timeout)
@@ -171,6 +176,7 @@ func (c control) read(number uint64) (device, error) {
 	if err != nil {
 		return device{}, err
 	}
+
 	d := device{
 		name: text(h.Name[:]), uuid: text(h.UUID[:]), users: int(h.OpenCount), table: table,
 		readOnly: h.Flags&flagReadOnly != 0, suspended: h.Flags&flagSuspend != 0, loading: h.Flags&flagInactive != 0,
@@ -190,6 +196,7 @@ func (c control) table(number uint64, which uint32) (header, []string, error) {
 	if err != nil {
 		return h, nil, fmt.Errorf("read table: %w", err)
 	}
+
 	var table []string
 	next := 0 // offset from the first segment
 	for range h.TargetCount {
@@ -200,7 +207,8 @@ func (c control) table(number uint64, which uint32) (header, []string, error) {
 		if _, err := binary.Decode(data[next:], binary.NativeEndian, &p); err != nil {
 			return h, nil, fmt.Errorf("read table: %w", err)
 		}
-		table = append(table, strings.TrimSpace(fmt.Sprintf("%d %d %s %s", p.Start, p.Length, text(p.Kind[:]), text(data[next+targetSpecSize:]))))
+		table = append(table,
+			strings.TrimSpace(fmt.Sprintf("%d %d %s %s", p.Start, p.Length, text(p.Kind[:]), text(data[next+targetSpecSize:]))))
 		next = int(p.Next)
 	}
 	return h, table, nil
@@ -218,6 +226,7 @@ func (c control) swap(number uint64, table []string, readOnly bool) error {
 	if readOnly {
 		h.Flags = flagReadOnly
 	}
+
 	data, err := encode(table)
 	if err != nil {
 		return err
@@ -225,10 +234,12 @@ func (c control) swap(number uint64, table []string, readOnly bool) error {
 	if _, _, err := c.call(tableLoad, h, data); err != nil {
 		return fmt.Errorf("load table: %w", err)
 	}
+
 	_, _, err = c.call(deviceSuspend, header{Device: number, Flags: flagSkipLockFS | flagNoFlush}, nil)
 	if err == nil {
 		return nil
 	}
+
 	err = fmt.Errorf("swap tables: %w", err)
 	// Clear the inactive table if it is still loaded, and resume the device with its current table.
 	err = errors.Join(err, c.clear(number))
@@ -255,11 +266,13 @@ func encode(table []string) ([]byte, error) {
 		if _, err := fmt.Sscan(line, &p.Start, &p.Length, &kind); err != nil {
 			return nil, fmt.Errorf("read line %q of a table: %w", line, err)
 		}
+
 		copy(p.Kind[:len(p.Kind)-1], kind)
 		params := ""
 		if f := strings.SplitN(line, " ", 4); len(f) == 4 {
 			params = f[3]
 		}
+
 		// Segments are aligned to 8 bytes, and their parameters are NUL-terminated.
 		size := (targetSpecSize + len(params) + 8) &^ 7
 		p.Next = uint32(size)
@@ -280,6 +293,7 @@ func (c control) version(kind string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("list device-mapper targets: %w", err)
 	}
+
 	for {
 		var v struct{ Next, Major, Minor, Patch uint32 } // struct dm_target_versions, followed by the name
 		size, err := binary.Decode(data, binary.NativeEndian, &v)

@@ -60,6 +60,7 @@ func (*Delays) Prepare(c *change.Change) error {
 			time.Sleep(udevProbe / 20)
 			d, err = ctl.read(unix.Mkdev(t.Major, t.Minor))
 		}
+
 		switch {
 		case errors.Is(err, errGone):
 			return fmt.Errorf("device %s is not a device-mapper device, such as an LVM volume: use disk-throttle instead", t.Device())
@@ -70,7 +71,10 @@ func (*Delays) Prepare(c *change.Change) error {
 		case d.users != 1:
 			return fmt.Errorf("device %s (%s) is open %d times, so the instance's file system is not its only user, and the others would also be delayed: use io-hang or io-error instead", t.Device(), d.name, d.users)
 		}
-		t.Name, t.UUID, t.Old = d.name, d.uuid, d.table
+
+		t.Name = d.name
+		t.UUID = d.uuid
+		t.Old = d.table
 		_, err = delayed(*t)
 		return err
 	})
@@ -99,12 +103,14 @@ func delayed(t change.TableSwap) ([]string, error) {
 	for _, line := range t.Old {
 		f := strings.Fields(line)
 		if len(f) != 5 || f[2] != "linear" {
-			return nil, fmt.Errorf("device %s (%s) has the segment %q, and only linear segments can be delayed: use disk-throttle instead", t.Device(), t.Name, line)
+			return nil, fmt.Errorf("device %s (%s) has the segment %q, and only linear segments can be delayed: use disk-throttle instead",
+				t.Device(), t.Name, line)
 		}
 		// dm-delay takes a device, offset and delay for each of reads, writes and flushes.
 		class := func(d time.Duration) string { return f[3] + " " + f[4] + " " + strconv.FormatInt(d.Milliseconds(), 10) }
 		table = append(table, strings.Join([]string{f[0], f[1], "delay", class(t.Read), class(t.Write), class(t.Write)}, " "))
 	}
+
 	if len(table) == 0 {
 		return nil, fmt.Errorf("device %s (%s) has no table", t.Device(), t.Name)
 	}
@@ -121,6 +127,7 @@ func (h *Delays) Apply(c change.Change) error {
 		if !same(t, d) || !slices.Equal(d.table, t.Old) {
 			return fmt.Errorf("device %s (%s) has changed since planning: retry", t.Device(), d.name)
 		}
+
 		table, err := delayed(t)
 		if err != nil {
 			return err
@@ -128,10 +135,12 @@ func (h *Delays) Apply(c change.Change) error {
 		if changedByOther(t, d, table) {
 			return busy(t, d)
 		}
+
 		served, err := h.served(t)
 		if err != nil {
 			return err
 		}
+
 		h.mu.Lock()
 		h.requestsAtStart[t.Device()] = served
 		h.mu.Unlock()
@@ -159,10 +168,12 @@ func revert(t change.TableSwap) error {
 		if err != nil {
 			return err
 		}
+
 		table, err := delayed(t)
 		if err != nil {
 			return err
 		}
+
 		switch delays := slices.Equal(d.table, table); {
 		case !same(t, d):
 			return nil
@@ -201,9 +212,11 @@ func swap(ctl control, t change.TableSwap, table []string, readOnly bool) error 
 			break
 		}
 	}
+
 	if err != nil {
 		return fmt.Errorf("device %s (%s): %w", t.Device(), t.Name, err)
 	}
+
 	d, err := ctl.read(number)
 	if err != nil {
 		return fmt.Errorf("read back table of %s (%s): %w", t.Device(), t.Name, err)

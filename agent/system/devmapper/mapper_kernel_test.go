@@ -46,9 +46,12 @@ func quickest(t *testing.T, path string) time.Duration {
 }
 
 func TestDelays(t *testing.T) {
-	v, neighbour := dbserver.NewVolume(t, "data"), dbserver.NewVolume(t, "neighbour")
-	h, c := New("/sys"), delayOf(v)
-	before, theirs := v.Table(t), neighbour.Table(t)
+	v := dbserver.NewVolume(t, "data")
+	neighbour := dbserver.NewVolume(t, "neighbour")
+	h := New("/sys")
+	c := delayOf(v)
+	before := v.Table(t)
+	theirs := neighbour.Table(t)
 	file := filepath.Join(v.Mount, "file")
 
 	detail, err := Probe()
@@ -56,7 +59,8 @@ func TestDelays(t *testing.T) {
 	require.Regexp(t, `^by dm-delay \d+\.\d+\.\d+$`, detail)
 
 	// Somebody writes all the time, and never gets an error.
-	stop, stopped := make(chan struct{}), make(chan error, 1)
+	stop := make(chan struct{})
+	stopped := make(chan error, 1)
 	go func() {
 		defer close(stopped)
 		for {
@@ -99,7 +103,8 @@ func TestDelays(t *testing.T) {
 
 func TestATableThatSomebodyElseHasChangedStays(t *testing.T) {
 	v := dbserver.NewVolume(t, "data")
-	h, c := New("/sys"), delayOf(v)
+	h := New("/sys")
+	c := delayOf(v)
 	before := v.Table(t)
 	require.NoError(t, h.Prepare(&c))
 	require.NoError(t, h.Apply(c))
@@ -122,7 +127,8 @@ func TestATableThatSomebodyElseHasChangedStays(t *testing.T) {
 // LVM loads a table, suspends the volume and resumes it when its other devices are ready.
 func TestWhileSomebodyElseChangesADeviceItIsLeftAlone(t *testing.T) {
 	v := dbserver.NewVolume(t, "data")
-	h, c := New("/sys"), delayOf(v)
+	h := New("/sys")
+	c := delayOf(v)
 	before := v.Table(t)
 	waiting := func() string { return strings.TrimSpace(dbserver.Run(t, "dmsetup", "table", "--inactive", "data")) }
 	require.NoError(t, h.Prepare(&c))
@@ -140,7 +146,8 @@ func TestWhileSomebodyElseChangesADeviceItIsLeftAlone(t *testing.T) {
 	require.ErrorIs(t, h.Revert(c), errBusy)
 	dbserver.Run(t, "dmsetup", "suspend", "--noflush", "--nolockfs", "data")
 	err = h.Revert(c)
-	left, state := waiting(), dbserver.Run(t, "dmsetup", "info", "-c", "--noheadings", "-o", "suspended", "data")
+	left := waiting()
+	state := dbserver.Run(t, "dmsetup", "info", "-c", "--noheadings", "-o", "suspended", "data")
 	dbserver.Run(t, "dmsetup", "resume", "--noudevsync", "data")
 	require.ErrorIs(t, err, errBusy)
 	require.Equal(t, theirs, left)
@@ -165,7 +172,8 @@ func TestStorageThatHangsDoesNotHoldUpTheAgent(t *testing.T) {
 	dbserver.Run(t, "dmsetup", "create", "--noudevsync", "lower", "--table", "0 262144 linear "+loop+" 0")
 	lower := strings.TrimSpace(dbserver.Run(t, "dmsetup", "info", "-c", "--noheadings", "--separator", ":", "-o", "major,minor", "lower"))
 	v.Load(t, strings.ReplaceAll(before, loop, lower))
-	h, c := New("/sys"), delayOf(v)
+	h := New("/sys")
+	c := delayOf(v)
 	require.NoError(t, h.Prepare(&c))
 
 	dbserver.Run(t, "dmsetup", "suspend", "--noflush", "--nolockfs", "lower")

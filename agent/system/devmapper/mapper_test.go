@@ -23,11 +23,15 @@ func TestADelayingTableHasTheSamePieces(t *testing.T) {
 		"0 65536 delay 8:16 2048 5 8:16 2048 20 8:16 2048 20",
 		"65536 8192 delay 8:32 0 5 8:32 0 20 8:32 0 20",
 	}, table)
-	for _, other := range []string{"0 8 thin 253:4 1", "0 8 striped 2 128 8:16 0 8:32 0", "0 8 crypt aes-xts-plain64 :32:logon:key 0 8:16 0", "0 8 zero", "0 8 linear 8:16 0 more"} {
+	for _, other := range []string{
+		"0 8 thin 253:4 1", "0 8 striped 2 128 8:16 0 8:32 0", "0 8 crypt aes-xts-plain64 :32:logon:key 0 8:16 0", "0 8 zero",
+		"0 8 linear 8:16 0 more",
+	} {
 		swap.Old = []string{"0 65536 linear 8:16 2048", other}
 		_, err := delayed(swap)
 		require.ErrorContains(t, err, "only linear segments")
 	}
+
 	swap.Old = nil
 	_, err = delayed(swap)
 	require.ErrorContains(t, err, "has no table")

@@ -92,16 +92,19 @@ func (c *counter) countChunk(pagemap io.ReaderAt, s sampleRange, start int64, we
 	if err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("read pagemap: %w", err)
 	}
+
 	bytes := float64(size) * float64(c.every)
 	for i := 0; i+8 <= n; i += 8 {
 		e := binary.NativeEndian.Uint64(entries[i:])
 		if e&pagePresent == 0 {
 			continue
 		}
+
 		frame := e & frameMask
 		if frame == 0 {
 			return errors.New("the kernel reports page frames only with CAP_SYS_ADMIN")
 		}
+
 		node, known := c.nodeOf(frame)
 		switch {
 		case !known || frame == c.last:
@@ -142,6 +145,7 @@ func readSpans(procRoot string) ([]span, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the memory ranges of the NUMA nodes: %w", err)
 	}
+
 	var all []span
 	var node int
 	var spanned uint64
@@ -164,6 +168,7 @@ func readSpans(procRoot string) ([]span, error) {
 			}
 			all = append(all, next)
 		}
+
 		if err != nil {
 			return nil, fmt.Errorf("read the memory ranges of the NUMA nodes: %q: %w", strings.TrimSpace(line), err)
 		}

@@ -28,7 +28,10 @@ Node 1, zone  Movable
 `
 
 func TestMemoryIsFoundOnItsNodes(t *testing.T) {
-	const here, file = uint64(1) << 63, uint64(1) << 61
+	const (
+		here = uint64(1) << 63
+		file = uint64(1) << 61
+	)
 	size := os.Getpagesize()
 	root := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(root, "7"), 0o755))
@@ -77,8 +80,12 @@ func (d *dealtOut) ReadAt(entries []byte, at int64) (int, error) {
 }
 
 func TestLargeMemoryIsSampled(t *testing.T) {
-	const pieces, every = 60_000, 6
-	c, p := newCounter([]span{{1, 100, 0}, {100, 200, 1}}, every), &dealtOut{}
+	const (
+		pieces = 60_000
+		every  = 6
+	)
+	c := newCounter([]span{{1, 100, 0}, {100, 200, 1}}, every)
+	p := &dealtOut{}
 	require.NoError(t, c.sample(t.Context(), p, []sampleRange{{end: pieces * chunkSize}}, 1))
 	require.Equal(t, pieces/every, p.reads)
 	require.InDelta(t, 0.5, c.inherited[0]/c.inherited.sum(), 0.05)
@@ -86,7 +93,8 @@ func TestLargeMemoryIsSampled(t *testing.T) {
 
 func TestNodesWhoseMemoryIsInterlacedAreNotToldApart(t *testing.T) {
 	root := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(root, "zoneinfo"), []byte(zoneinfo+"  start_pfn:  300\nNode 0, zone Normal\n  spanned 50\n  start_pfn: 190\n"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(root, "zoneinfo"),
+		[]byte(zoneinfo+"  start_pfn:  300\nNode 0, zone Normal\n  spanned 50\n  start_pfn: 190\n"), 0o600))
 	_, err := Where(t.Context(), root, nil)
 	require.ErrorContains(t, err, "the ranges of nodes 1 and 0 are interleaved")
 }

@@ -38,16 +38,19 @@ func statHuge(path string, maxPages int) (*hugeFile, error) {
 	if err := unix.Stat(path, &st); err != nil {
 		return nil, fmt.Errorf("look at %s: %w", path, err)
 	}
+
 	h := &hugeFile{pageSize: max(hugeStride, int64(st.Blksize)), allocated: st.Blocks * blockBytes, sampled: tally{}}
 	if h.allocated == 0 {
 		return h, nil
 	}
+
 	// The offsets of this much take 32 MiB.
 	const maxSize = 8 << 40
 	if st.Size > maxSize {
 		h.failed = true
 		return h, fmt.Errorf("%s is larger than the limit of %dTi for a segment in huge pages", path, maxSize>>40)
 	}
+
 	// Most offsets of a sparse file are holes, which are cheap to find.
 	const maxSparseness = 64
 	sparseness := min(max(1, st.Size/h.allocated), maxSparseness)
@@ -80,7 +83,8 @@ func (h *hugeFile) visit(dir string, pid int, a area, use func(pageList) error) 
 		h.indirect = errors.Is(err, errNoGuard)
 		if !h.indirect {
 			if !gone(err) {
-				h.pending, h.failed = nil, err != nil // another process would get the same result
+				h.pending = nil
+				h.failed = err != nil // another process would get the same result
 			}
 			return err
 		}
@@ -122,6 +126,7 @@ func (h *hugeFile) visitOwnMapping(use func(pageList) error) (err error) {
 	} else if !f.isFull() {
 		return err
 	}
+
 	begin := addressOf(mem)
 	find := func(some []uintptr) ([]int32, error) {
 		if err := f.checkInUse(); err != nil {
@@ -145,11 +150,13 @@ func (h *hugeFile) visitMapped(pid int, addressOf func(offset int64) (uintptr, b
 		var addresses []uintptr
 		for _, at := range group {
 			if address, ok := addressOf(at); ok {
-				offsets, addresses = append(offsets, at), append(addresses, address)
+				offsets = append(offsets, at)
+				addresses = append(addresses, address)
 			} else {
 				outside = append(outside, at)
 			}
 		}
+
 		present, missing, err := partition(addresses, offsets, find)
 		if err == nil && len(present) > 0 {
 			err = use(pageList{pid, present, h.pageSize, find})
@@ -157,8 +164,10 @@ func (h *hugeFile) visitMapped(pid int, addressOf func(offset int64) (uintptr, b
 		if err != nil {
 			return err
 		}
+
 		h.found += int64(len(present)) * h.pageSize
-		absent, h.pending = append(append(absent, outside...), missing...), h.pending[len(group):]
+		absent = append(append(absent, outside...), missing...)
+		h.pending = h.pending[len(group):]
 	}
 	return nil
 }
@@ -168,6 +177,7 @@ func partition(addresses []uintptr, offsets []int64, find finder) (present []uin
 	if len(addresses) == 0 {
 		return nil, nil, nil
 	}
+
 	nodes, err := find(addresses)
 	for i, node := range nodes {
 		if node >= 0 {

@@ -25,6 +25,7 @@ func TestHugePagesMoveWhereNoneAreFree(t *testing.T) {
 	for i := 0; i < 3*hugeStride; i += hugeStride {
 		mem[i] = 1
 	}
+
 	requireOneUntouchedPage(t)
 	for _, node := range []int{0, 1} {
 		left, err := (&Mover{ProcRoot: "/proc", To: node}).Private(t.Context(), []int{os.Getpid()})
@@ -34,6 +35,7 @@ func TestHugePagesMoveWhereNoneAreFree(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, map[int]int64{node: 3 * hugeStride}, on)
 	}
+
 	require.Equal(t, [2]int{1, 3}, hugePools(t))
 	on, err := Huge("/proc", 1<<30)
 	require.NoError(t, err)
@@ -57,6 +59,7 @@ func TestHugePagesOfASegmentMove(t *testing.T) {
 			mem[i] = 1
 		}
 	}
+
 	requireOneUntouchedPage(t)
 	on, err := Huge("/proc", os.Getpid())
 	require.NoError(t, err)
@@ -71,7 +74,10 @@ func TestHugePagesOfASegmentMove(t *testing.T) {
 
 // TestSharedHugePagesAreScannedOnce has 128 GiB of buffers, of which three pages exist, and no process has one of them mapped.
 func TestSharedHugePagesAreScannedOnce(t *testing.T) {
-	const size, processes = 128 << 30, 60
+	const (
+		size      = 128 << 30
+		processes = 60
+	)
 	reserveHugePages(t, [2]int{0, 4})
 	fd, err := unix.MemfdCreate("buffers", unix.MFD_HUGETLB)
 	require.NoError(t, err)
@@ -79,7 +85,8 @@ func TestSharedHugePagesAreScannedOnce(t *testing.T) {
 	mem, err := unix.Mmap(fd, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_NORESERVE)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, unix.Munmap(mem)) }()
-	mem[0], mem[5*hugeStride] = 1, 1
+	mem[0] = 1
+	mem[5*hugeStride] = 1
 	// Linux 4.19 cannot migrate a huge page that fallocate has created (isolate_huge_page in mm/hugetlb.c).
 	exited, err := unix.Mmap(fd, 9*hugeStride, hugeStride, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_NORESERVE)
 	require.NoError(t, err)

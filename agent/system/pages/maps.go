@@ -68,7 +68,10 @@ func (a area) file(dir string) string {
 
 // These limits bound the agent's memory use. A process could have a million mappings with very long
 // paths, far more than any database needs.
-const maxAreas, maxLineLength = 1 << 17, 128
+const (
+	maxAreas      = 1 << 17
+	maxLineLength = 128
+)
 
 func parseMaps(r io.Reader) ([]area, error) {
 	var out []area
@@ -77,14 +80,17 @@ func parseMaps(r io.Reader) ([]area, error) {
 		if len(out) == maxAreas {
 			return nil, fmt.Errorf("the process has more than %d mappings", maxAreas)
 		}
+
 		f := strings.Fields(string(lines.Bytes()[:min(len(lines.Bytes()), maxLineLength)]))
 		if len(f) < 5 || len(f[1]) != 4 {
 			continue
 		}
+
 		from, to, _ := strings.Cut(f[0], "-")
 		if from == "ffffffffff600000" {
 			continue // [vsyscall] is above all that a process can map
 		}
+
 		start, err1 := strconv.ParseUint(from, 16, 63)
 		end, err2 := strconv.ParseUint(to, 16, 63)
 		if err := errors.Join(err1, err2); err != nil {
@@ -93,6 +99,7 @@ func parseMaps(r io.Reader) ([]area, error) {
 		if end <= start {
 			return nil, fmt.Errorf("read maps line %q: the range is empty", lines.Text())
 		}
+
 		a := area{start: uintptr(start), end: uintptr(end), access: f[1], offset: f[2], device: f[3], inode: f[4]}
 		if len(f) > 5 {
 			a.path = f[5]

@@ -16,9 +16,11 @@ import (
 
 const (
 	// Measure reads the mappings of the largestProcesses, and of otherProcesses that stand for the rest.
-	largestProcesses, otherProcesses = 16, 48
+	largestProcesses = 16
+	otherProcesses   = 48
 	// A shared segment is sampled in up to maxSharedSamples huge pages, or runs of samplePages ordinary ones.
-	maxSharedSamples, samplePages = 1024, 64
+	maxSharedSamples = 1024
+	samplePages      = 64
 )
 
 // Footprint describes an instance's mapped and shared memory. Each page counts once.
@@ -47,7 +49,9 @@ func Where(ctx context.Context, procRoot string, pids []int) (map[int]float64, e
 	if err != nil {
 		return nil, err
 	}
-	shares, all := map[int]float64{}, 0.0
+
+	shares := map[int]float64{}
+	all := 0.0
 	for _, r := range f.Regions {
 		for node, bytes := range r.Bytes {
 			if !r.Cache {
@@ -56,6 +60,7 @@ func Where(ctx context.Context, procRoot string, pids []int) (map[int]float64, e
 			}
 		}
 	}
+
 	for node := range shares {
 		shares[node] /= all
 	}
@@ -70,11 +75,13 @@ func Measure(ctx context.Context, procRoot string, pids []int) (*Footprint, erro
 	if err != nil {
 		return nil, err
 	}
+
 	// Lock the thread, because the scans are timed with its CPU clock.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	s := &survey{procRoot: procRoot, swap: swaps(procRoot), sharers: map[fileID]float64{}, segments: map[fileID]tally{}}
-	s.processes, s.shared = sampleProcesses(procRoot, pids), newSegmentSet(procRoot, maxSharedSamples)
+	s.processes = sampleProcesses(procRoot, pids)
+	s.shared = newSegmentSet(procRoot, maxSharedSamples)
 	s.shared.huge = (*hugeFile).count
 	s.shared.ordinary = func(seg segment) error {
 		if err := s.sampleSegment(seg); gone(err) {
@@ -85,6 +92,7 @@ func Measure(ctx context.Context, procRoot string, pids []int) (*Footprint, erro
 	if err := s.readMappings(ctx); err != nil {
 		return nil, err
 	}
+
 	c := newCounter(spans, max(1, (s.chunks+maxChunks-1)/maxChunks))
 	for _, p := range s.processes {
 		began := threadCPUTime()
@@ -115,11 +123,14 @@ func sampleProcesses(procRoot string, pids []int) []sampledProcess {
 		_, _ = fmt.Sscan(string(statm), &size, &resident, &shared)
 		all[i] = sampledProcess{pid: pid, anonymous: resident - shared, shared: shared, weight: 1}
 	}
+
 	slices.SortStableFunc(all, func(a, b sampledProcess) int { return cmp.Compare(b.anonymous, a.anonymous) })
 	if len(all) <= largestProcesses+otherProcesses {
 		return all
 	}
-	chosen, rest := slices.Clone(all[:largestProcesses]), all[largestProcesses:]
+
+	chosen := slices.Clone(all[:largestProcesses])
+	rest := all[largestProcesses:]
 	for i := range otherProcesses {
 		similar := rest[i*len(rest)/otherProcesses : (i+1)*len(rest)/otherProcesses]
 		p := similar[rand.IntN(len(similar))]
@@ -150,12 +161,14 @@ func (s *survey) addScan(began time.Duration, factor float64) {
 
 // readMappings samples the shared segments, and lists the private mappings.
 func (s *survey) readMappings(ctx context.Context) error {
-	ranges, seen := 0, map[string]bool{}
+	ranges := 0
+	seen := map[string]bool{}
 	for i := range s.processes {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		p, began := &s.processes[i], threadCPUTime()
+		p := &s.processes[i]
+		began := threadCPUTime()
 		areas, err := mapped(filepath.Join(s.procRoot, strconv.Itoa(p.pid)))
 		s.addScan(began, 2*p.weight) // Shared and Private both read them
 		if err == nil {
@@ -192,7 +205,9 @@ func (s *survey) addRange(p *sampledProcess, a area, seen map[string]bool) {
 		}
 	}
 	r := sampleRange{start: int64(a.start), end: int64(a.end), repeated: seen[key], huge: a.hugetlb(), segment: a.segment()}
-	seen[key], p.ranges, s.chunks = true, append(p.ranges, r), s.chunks+r.chunks()
+	seen[key] = true
+	p.ranges = append(p.ranges, r)
+	s.chunks = s.chunks + r.chunks()
 }
 
 func (s *survey) sampleSegment(seg segment) error {
@@ -201,26 +216,33 @@ func (s *survey) sampleSegment(seg segment) error {
 		return err
 	}
 	defer f.Close()
-	used, unit := allocated(f.info), int64(samplePages*os.Getpagesize())
+	used := allocated(f.info)
+	unit := int64(samplePages * os.Getpagesize())
 	if used == 0 {
 		return nil
 	}
-	began, whole, sampled := threadCPUTime(), !s.swap && f.isFull(), tally{}
+
+	began := threadCPUTime()
+	whole := !s.swap && f.isFull()
+	sampled := tally{}
 	offsets := sampleOffsets(f.length, unit, maxSharedSamples)
 	for _, at := range offsets {
 		if err := f.part(at, min(unit, f.length-at), whole, sampled.add); err != nil {
 			return err
 		}
 	}
+
 	if found := sampled.sum(); found > 0 {
 		s.addScan(began, float64(used)/found)
 	}
+
 	s.segments[fileID{seg.device, seg.inode}] = sampled.scaled(float64(used))
 	return nil
 }
 
 func (s *survey) footprint(c *counter, processes int) *Footprint {
-	f, size := &Footprint{Scan: s.scan}, int64(os.Getpagesize())
+	f := &Footprint{Scan: s.scan}
+	size := int64(os.Getpagesize())
 	add := func(r Region) {
 		if len(r.Bytes) > 0 {
 			f.Regions = append(f.Regions, r)
@@ -230,20 +252,25 @@ func (s *survey) footprint(c *counter, processes int) *Footprint {
 	for id, t := range s.segments {
 		add(Region{Bytes: t.rounded(), PageSize: size, Processes: sharers(id)})
 	}
+
 	for id, h := range s.shared.hugeFiles {
 		add(Region{Bytes: h.bytes(), PageSize: h.pageSize, Processes: sharers(id)})
 	}
+
 	add(Region{Bytes: c.own.rounded(), PageSize: size, Processes: 1})
 	add(Region{Bytes: c.huge.rounded(), PageSize: hugeStride, Processes: 1})
 	add(Region{Bytes: c.inherited.rounded(), PageSize: size, Processes: processes})
 	add(Region{Bytes: c.files.rounded(), PageSize: size, Processes: processes, Cache: true})
-	touched, possible := 0.0, c.files.sum()*float64(processes)
+	touched := 0.0
+	possible := c.files.sum() * float64(processes)
 	for id, t := range s.segments {
 		possible += t.sum() * float64(sharers(id))
 	}
+
 	for _, p := range s.processes {
 		touched += float64(p.shared*size) * p.weight
 	}
+
 	f.Touched = min(1, touched/max(1, possible))
 	return f
 }
@@ -274,7 +301,8 @@ func (t tally) sum() (bytes float64) {
 
 // scaled divides bytes among the nodes in the proportions of a sample.
 func (t tally) scaled(bytes float64) tally {
-	out, all := tally{}, t.sum()
+	out := tally{}
+	all := t.sum()
 	for node, n := range t {
 		out[node] = bytes * n / all
 	}

@@ -22,6 +22,7 @@ func backends(t *testing.T, n int, files map[string]string) (root string, pids [
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 	}
+
 	for pid := 2; len(pids) < n; pid++ {
 		require.NoError(t, os.Symlink("backend", filepath.Join(root, strconv.Itoa(pid))))
 		pids = append(pids, pid)
@@ -30,16 +31,21 @@ func backends(t *testing.T, n int, files map[string]string) (root string, pids [
 }
 
 func TestThousandsOfBackendsAreSampled(t *testing.T) {
-	const processes, mappings = 4500, 240 // together more than maxSampleRanges
+	const (
+		processes = 4500
+		mappings  = 240
+	) // together more than maxSampleRanges
 	size := int64(os.Getpagesize())
 	var maps strings.Builder
 	for i := range int64(mappings) {
 		fmt.Fprintf(&maps, "%x-%x rw-p 0 00:00 0\n", i*size, (i+1)*size)
 	}
+
 	var pagemap []byte
 	for _, e := range []uint64{pageExclusive | 10, 110, pageOfFile | 111} {
 		pagemap = binary.NativeEndian.AppendUint64(pagemap, pagePresent|e)
 	}
+
 	root, pids := backends(t, processes, map[string]string{"maps": maps.String(), "pagemap": string(pagemap), "statm": "9 3 1"})
 	require.Len(t, sampleProcesses(root, pids), largestProcesses+otherProcesses)
 	f, err := Measure(t.Context(), root, pids)
@@ -55,7 +61,8 @@ func TestTheLargestProcessIsAlwaysRead(t *testing.T) {
 	root, pids := backends(t, 1000, map[string]string{"statm": "9 3 1"})
 	require.NoError(t, os.Mkdir(filepath.Join(root, "5000"), 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(root, "5000/statm"), []byte("9000 8000 1"), 0o600))
-	sample, weights := sampleProcesses(root, append(pids, 5000)), 0.0
+	sample := sampleProcesses(root, append(pids, 5000))
+	weights := 0.0
 	for _, p := range sample {
 		weights += p.weight
 	}
@@ -70,7 +77,8 @@ func TestSegmentsAreScannedOnceForAllProcesses(t *testing.T) {
 	root, pids := backends(t, 600, map[string]string{"maps": maps, "pagemap": "", "map_files/7f0000000000-7f2000000000": ""})
 	areas, err := mapped(filepath.Join(root, "2"))
 	require.NoError(t, err)
-	set, scans := newSegmentSet(root, maxSharedSamples), 0
+	set := newSegmentSet(root, maxSharedSamples)
+	scans := 0
 	set.ordinary = func(segment) error {
 		scans++
 		if scans == 1 {
@@ -94,7 +102,8 @@ func TestSegmentsAreScannedOnceForAllProcesses(t *testing.T) {
 func TestHugePagesAreLookedForUntilAllAreFound(t *testing.T) {
 	const pages = 4 * hugeGroup
 	h := &hugeFile{pageSize: hugeStride, allocated: pages / 2 * hugeStride, pending: sampleOffsets(pages*hugeStride, hugeStride, pages)}
-	lookups, visits := 0, map[uintptr]int{}
+	lookups := 0
+	visits := map[uintptr]int{}
 	for pid := range 600 {
 		// The first two processes have each touched every fourth page.
 		find := func(addresses []uintptr) ([]int32, error) {
@@ -115,6 +124,7 @@ func TestHugePagesAreLookedForUntilAllAreFound(t *testing.T) {
 			return nil
 		}))
 	}
+
 	require.Len(t, visits, pages/2)
 	require.Equal(t, pages+pages*3/4, lookups)
 }

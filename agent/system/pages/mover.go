@@ -15,7 +15,8 @@ import (
 const (
 	// The batch size adapts so that each batch takes about the target CPU time. That is short enough not
 	// to stall the database, and long enough to amortize the system call. It counts private, ordinary pages.
-	minBatchPages, maxBatchPages = 64, 1280
+	minBatchPages = 64
+	maxBatchPages = 1280
 	// The kernel visits this many processes that share a page in about the time that it takes to copy one.
 	sharersPerPage = 16
 	// hugePageWeight is how many bytes of a huge page take about as long as an ordinary page.
@@ -105,6 +106,7 @@ func (m *Mover) migrate(ctx context.Context, l pageList, sharers int) (left int6
 		if err := m.before(ctx); err != nil {
 			return left, err
 		}
+
 		began := threadCPUTime()
 		stray, err := m.misplaced(some, l.find)
 		if err != nil {
@@ -118,6 +120,7 @@ func (m *Mover) migrate(ctx context.Context, l pageList, sharers int) (left int6
 				return left, err
 			}
 		}
+
 		took := threadCPUTime() - began
 		m.adapt((n+1)*weight-1, took, callOverhead)
 		m.throttle(ctx, took)
@@ -192,6 +195,7 @@ func (m *Mover) adapt(pages int, took time.Duration, overhead func() time.Durati
 	case took > targetBatchTime/2:
 		return
 	}
+
 	if pages >= m.batch {
 		m.batch = min(maxBatchPages, max(2*m.batch, minBatchPages))
 	}
@@ -206,6 +210,7 @@ func callOverhead() time.Duration {
 	if err != nil || nodes[0] < 0 {
 		return 0
 	}
+
 	began := threadCPUTime()
 	_, err = (&Mover{To: int(nodes[0])}).migrateBatch(0, page, nodesIn(0))
 	if err != nil {
@@ -237,8 +242,10 @@ func (m *Mover) migrateBatch(pid int, addresses []uintptr, find finder) (left []
 	nodes := make([]int32, len(addresses))
 	status := make([]int32, len(addresses))
 	for i := range nodes {
-		nodes[i], status[i] = int32(m.To), -1
+		nodes[i] = int32(m.To)
+		status[i] = -1
 	}
+
 	_, _, errno := unix.Syscall6(unix.SYS_MOVE_PAGES, uintptr(pid), uintptr(len(addresses)), uintptr(unsafe.Pointer(&addresses[0])),
 		uintptr(unsafe.Pointer(&nodes[0])), uintptr(unsafe.Pointer(&status[0])), moveAll)
 	var doubtful []uintptr
@@ -247,6 +254,7 @@ func (m *Mover) migrateBatch(pid int, addresses []uintptr, find finder) (left []
 			doubtful = append(doubtful, addresses[i])
 		}
 	}
+
 	switch {
 	case errno == unix.ENOMEM:
 		return doubtful, abortError{fmt.Errorf("move pages to node %d: %w", m.To, ErrFull)}

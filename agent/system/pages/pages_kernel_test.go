@@ -34,6 +34,7 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(m.Run())
 	}
+
 	mem := share()
 	for i := 0; i < len(mem); i += os.Getpagesize() {
 		mem[i] = 1
@@ -42,6 +43,7 @@ func TestMain(m *testing.M) {
 	if err := unix.Madvise(mem, unix.MADV_DONTNEED); err != nil {
 		panic(err)
 	}
+
 	os.Stdout.WriteString("ready\n")
 	time.Sleep(time.Hour)
 }
@@ -58,7 +60,8 @@ func share() []byte {
 func holder(t *testing.T, node int) int {
 	t.Helper()
 	cmd := exec.Command("taskset", "-c", strconv.Itoa(node), "/proc/self/exe")
-	cmd.Path, cmd.Args[3] = "/usr/bin/taskset", os.Args[0]
+	cmd.Path = "/usr/bin/taskset"
+	cmd.Args[3] = os.Args[0]
 	cmd.Env = append(os.Environ(), "PAGES_HOLDER=1")
 	out, err := cmd.StdoutPipe()
 	require.NoError(t, err)
@@ -206,7 +209,8 @@ func pagesOf(t *testing.T, f *os.File) map[int32]int {
 	counts := map[int32]int{}
 	for i := 0; i < len(mem); i += os.Getpagesize() {
 		sink(mem[i])
-		address, status := uintptr(unsafe.Pointer(&mem[i])), int32(-1)
+		address := uintptr(unsafe.Pointer(&mem[i]))
+		status := int32(-1)
 		_, _, errno := unix.Syscall6(unix.SYS_MOVE_PAGES, 0, 1, uintptr(unsafe.Pointer(&address)), 0, uintptr(unsafe.Pointer(&status)), 0)
 		require.Zero(t, errno)
 		counts[status]++
@@ -223,6 +227,7 @@ func TestPrivateMemoryMoves(t *testing.T) {
 		mem[i] = 1
 		addresses = append(addresses, uintptr(unsafe.Pointer(&mem[i])))
 	}
+
 	for _, node := range []int{1, 0} {
 		_, err := (&Mover{ProcRoot: "/proc", To: node}).Private(t.Context(), []int{os.Getpid()})
 		require.NoError(t, err)

@@ -56,11 +56,15 @@ ffffffffff600000-ffffffffff601000 --xp 00000000 00:00 0 [vsyscall]
 }
 
 func TestOnlyPagesInMemoryAreLookedAt(t *testing.T) {
-	const here, swapped = uint64(1) << 63, uint64(1) << 62
+	const (
+		here    = uint64(1) << 63
+		swapped = uint64(1) << 62
+	)
 	var file []byte
 	for _, e := range []uint64{0, here | 1<<56, swapped, here, here | 1<<61} {
 		file = binary.NativeEndian.AppendUint64(file, e)
 	}
+
 	size := uintptr(os.Getpagesize())
 	r := residentPages{copyOnWrite: map[uintptr]bool{}}
 	require.NoError(t, r.read(bytes.NewReader(file), 0, 8*size), "the file may end early, with the process")
@@ -99,6 +103,7 @@ func TestBatchDurationIsBounded(t *testing.T) {
 	for range 9 {
 		after(m.batch, time.Millisecond, 0)
 	}
+
 	require.Equal(t, 1280, m.batch)
 	require.Equal(t, 1280, after(1280, 15*time.Millisecond, 0))
 	require.Equal(t, 320, after(1280, 80*time.Millisecond, 0))
@@ -121,7 +126,8 @@ func process(t *testing.T, target string) string {
 
 func TestSharedMemoryThatNobodyHasMappedIsFoundInAPodsOwnFileSystem(t *testing.T) {
 	// The host's /dev/shm is another file system than that of the test's files.
-	pod, host := process(t, ""), process(t, "/")
+	pod := process(t, "")
+	host := process(t, "/")
 	shm := filepath.Join(pod, "root/dev/shm")
 	segmentFile := filepath.Join(shm, "PostgreSQL.1")
 	require.NoError(t, os.WriteFile(segmentFile, []byte("x"), 0o600))

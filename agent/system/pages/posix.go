@@ -51,14 +51,17 @@ func posix(dir, hostDir string) (found []segment, release func(), err error) {
 	if err != nil {
 		return nil, release, unlessAbsent(err)
 	}
+
 	var process unix.Stat_t
 	if err := unix.Stat(dir, &process); err != nil {
 		return nil, release, unlessAbsent(err)
 	}
+
 	names, err := shm.Readdirnames(maxShmFiles)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, release, unlessAbsent(fmt.Errorf("list shared memory: %w", err))
 	}
+
 	for _, name := range names {
 		var st unix.Stat_t
 		err := unix.Fstatat(int(shm.Fd()), name, &st, unix.AT_SYMLINK_NOFOLLOW)
@@ -71,6 +74,7 @@ func posix(dir, hostDir string) (found []segment, release func(), err error) {
 			open: func() (*os.File, error) { return openEntry(shm, name, &st) },
 		})
 	}
+
 	if len(found) > 0 {
 		release = func() { _ = shm.Close() } // opened read-only
 	}
@@ -112,6 +116,7 @@ func ownDevice(shm *os.File, hostDir string) (uint64, error) {
 	if err := errors.Join(unix.Fstat(int(shm.Fd()), &own), unix.Fstat(int(hosts.Fd()), &host)); err != nil {
 		return 0, fmt.Errorf("look at shared memory: %w", err)
 	}
+
 	if own.Dev == host.Dev {
 		return 0, fmt.Errorf("private shared memory: %w", fs.ErrNotExist)
 	}
@@ -140,6 +145,7 @@ func openEntry(dir *os.File, name string, seen *unix.Stat_t) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %q: %w", name, err)
 	}
+
 	f := os.NewFile(uintptr(fd), filepath.Join(dir.Name(), name))
 	var st unix.Stat_t
 	if err = unix.Fstat(fd, &st); err == nil && (st.Dev != seen.Dev || st.Ino != seen.Ino || st.Mode&unix.S_IFMT != unix.S_IFREG) {
@@ -149,6 +155,7 @@ func openEntry(dir *os.File, name string, seen *unix.Stat_t) (*os.File, error) {
 		// Flags such as AT_EMPTY_PATH would need faccessat2, which is from Linux 5.8.
 		err = unix.Access(fmt.Sprintf("/proc/self/fd/%d", fd), unix.W_OK)
 	}
+
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("look at %q: %w", name, err), f.Close())
 	}

@@ -44,11 +44,13 @@ func (m *Mover) Private(ctx context.Context, pids []int) (left int64, err error)
 // process migrates the pages of one of an instance's processes. It skips the file ranges in seen, which were already
 // migrated for another process.
 func (m *Mover) process(ctx context.Context, pid, processes int, seen map[string]bool) (left int64, err error) {
-	began, dir := time.Now(), filepath.Join(m.ProcRoot, strconv.Itoa(pid))
+	began := time.Now()
+	dir := filepath.Join(m.ProcRoot, strconv.Itoa(pid))
 	areas, err := mapped(dir)
 	if err != nil {
 		return 0, err
 	}
+
 	pagemap, err := os.Open(filepath.Join(dir, "pagemap"))
 	if err != nil {
 		return 0, fmt.Errorf("open pagemap: %w", err)
@@ -66,12 +68,14 @@ func (m *Mover) process(ctx context.Context, pid, processes int, seen map[string
 			}
 			seen[a.fileRange()] = true
 		}
+
 		n, err := m.area(ctx, pagemap, a, pending)
 		left += n
 		if err != nil {
 			return left, err
 		}
 	}
+
 	n, err := m.flush(ctx, pending)
 	return left + n, err
 }
@@ -90,6 +94,7 @@ func (m *Mover) area(ctx context.Context, pagemap io.ReaderAt, a area, pending *
 		if err := m.step(ctx, int64(min(window, a.end-at))); err != nil {
 			return left, err
 		}
+
 		var n int64
 		if a.hugetlb() {
 			n, err = m.migrate(ctx, pageList{pending.pid, a.huge(at), hugeStride, nodesIn(pending.pid)}, 1)
@@ -101,6 +106,7 @@ func (m *Mover) area(ctx context.Context, pagemap io.ReaderAt, a area, pending *
 				n, err = m.flush(ctx, pending)
 			}
 		}
+
 		left += n
 		if err != nil {
 			return left, err
@@ -117,6 +123,7 @@ func (m *Mover) flush(ctx context.Context, r *residentPages) (left int64, err er
 	if err != nil {
 		return left, err
 	}
+
 	// Most have migrated with an earlier process, and the batches for the others are small.
 	var stray []uintptr
 	if len(r.common) > 0 {
@@ -127,8 +134,10 @@ func (m *Mover) flush(ctx context.Context, r *residentPages) (left int64, err er
 	if err != nil {
 		return left, err
 	}
+
 	more, err := m.migrate(ctx, pageList{r.pid, stray, size, find}, r.processes)
-	r.exclusive, r.common = r.exclusive[:0], r.common[:0]
+	r.exclusive = r.exclusive[:0]
+	r.common = r.common[:0]
 	clear(r.copyOnWrite)
 	return left + more, err
 }
@@ -150,9 +159,11 @@ func Huge(procRoot string, pid int) (map[int]int64, error) {
 			err = a.countHuge(pid, on)
 		}
 	}
+
 	if err != nil && !ended(procRoot, pid) {
 		return nil, fmt.Errorf("find the huge pages of process %d: %w", pid, err)
 	}
+
 	for _, h := range shared.hugeFiles {
 		for node, bytes := range h.bytes() {
 			on[node] += bytes
@@ -185,8 +196,10 @@ func (r *residentPages) read(pagemap io.ReaderAt, start, end uintptr) error {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("read pagemap: %w", err)
 	}
+
 	for i := 0; i+8 <= n; i += 8 {
-		e, at := binary.NativeEndian.Uint64(entries[i:]), start+uintptr(i/8)*size
+		e := binary.NativeEndian.Uint64(entries[i:])
+		at := start + uintptr(i/8)*size
 		switch {
 		case e&pagePresent == 0:
 		case e&pageExclusive != 0:
@@ -213,6 +226,7 @@ func visible(pid int, addresses []uintptr, copyOnWrite map[uintptr]bool) ([]int3
 	if err != nil {
 		return nil, err
 	}
+
 	var hidden []uintptr
 	for i, n := range nodes {
 		if (n == -int32(unix.ENOENT) || n == -int32(unix.EFAULT)) && !copyOnWrite[addresses[i]] {
@@ -222,6 +236,7 @@ func visible(pid int, addresses []uintptr, copyOnWrite map[uintptr]bool) ([]int3
 	if len(hidden) == 0 {
 		return nodes, nil
 	}
+
 	if err := reveal(pid, hidden); err != nil {
 		return nil, err
 	}

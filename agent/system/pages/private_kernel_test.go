@@ -43,15 +43,18 @@ func serve(size string) {
 	if err != nil {
 		panic(err)
 	}
+
 	var first unix.CPUSet
 	first.Set(0)
 	if err := unix.SchedSetaffinity(0, &first); err != nil {
 		panic(err)
 	}
+
 	mem, err := unix.Mmap(-1, 0, mib<<20, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
 	if err != nil {
 		panic(err)
 	}
+
 	advice := unix.MADV_NOHUGEPAGE
 	if os.Getenv("PAGES_HUGE") == "true" {
 		advice = unix.MADV_HUGEPAGE
@@ -59,11 +62,14 @@ func serve(size string) {
 	if err := unix.Madvise(mem, advice); err != nil {
 		panic(err)
 	}
+
 	const bindTo = 2 // MPOL_BIND
 	nodes := uint64(1)
-	if _, _, errno := unix.Syscall6(unix.SYS_MBIND, uintptr(unsafe.Pointer(&mem[0])), uintptr(len(mem)), bindTo, uintptr(unsafe.Pointer(&nodes)), 64, 0); errno != 0 {
+	if _, _, errno := unix.Syscall6(unix.SYS_MBIND, uintptr(unsafe.Pointer(&mem[0])), uintptr(len(mem)), bindTo,
+		uintptr(unsafe.Pointer(&nodes)), 64, 0); errno != 0 {
 		panic(errno)
 	}
+
 	write := func() {
 		for i := 0; i < len(mem); i += os.Getpagesize() {
 			mem[i]++
@@ -73,10 +79,12 @@ func serve(size string) {
 	for i := 0; i < len(mem); i += os.Getpagesize() {
 		mem[i] = 1
 	}
+
 	// Where it would like to have its memory is for the cpuset to say from now on.
 	if _, _, errno := unix.Syscall6(unix.SYS_MBIND, uintptr(unsafe.Pointer(&mem[0])), uintptr(len(mem)), 0, 0, 0, 0); errno != 0 {
 		panic(errno)
 	}
+
 	os.Stdout.WriteString("ready\n")
 	for {
 		write()
@@ -186,7 +194,10 @@ func hides(t *testing.T) bool {
 }
 
 func TestHugePagesThatStayAreCountedInFull(t *testing.T) {
-	const pool, huge = "/proc/sys/vm/nr_hugepages", 3
+	const (
+		pool = "/proc/sys/vm/nr_hugepages"
+		huge = 3
+	)
 	require.NoError(t, os.WriteFile(pool, []byte("8"), 0))
 	t.Cleanup(func() { require.NoError(t, os.WriteFile(pool, []byte("0"), 0)) })
 	mem, err := unix.Mmap(-1, 0, huge*hugeStride, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_HUGETLB)
@@ -203,6 +214,7 @@ func TestHugePagesThatStayAreCountedInFull(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, 1, n)
 	}
+
 	areas, err := mapped("/proc/self")
 	require.NoError(t, err)
 	i := slices.IndexFunc(areas, area.hugetlb)

@@ -24,9 +24,11 @@ func Probe() (detail string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	if nodes[0] < 0 {
 		return "", fmt.Errorf("locate a page: %w", syscall.Errno(-nodes[0]))
 	}
+
 	m := Mover{To: int(nodes[0])}
 	if _, err := m.migrateBatch(0, page, nodesIn(0)); err != nil {
 		return "", err

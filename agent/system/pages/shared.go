@@ -61,10 +61,12 @@ func (m *Mover) Shared(ctx context.Context, pids []int) (left int64, err error) 
 		if err != nil {
 			errs = append(errs, fmt.Errorf("move shared memory of process %d: %w", pid, err))
 		}
+
 		if errors.Is(err, errAborted) {
 			break
 		}
 	}
+
 	// No cgroup counter shows the huge pages that an error has left behind.
 	for _, h := range all.hugeFiles {
 		if h.failed {
@@ -193,10 +195,12 @@ func (s segment) openFile() (*segmentFile, error) {
 	if open == nil {
 		open = func() (*os.File, error) { return os.OpenFile(s.file, os.O_RDWR, 0) }
 	}
+
 	f, err := open()
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", s.file, err)
 	}
+
 	info, err := f.Stat()
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("look at %s: %w", s.file, err), f.Close())
@@ -236,10 +240,12 @@ func (m *Mover) segment(ctx context.Context, s segment, swap bool, use func(page
 		if at >= f.length {
 			break
 		}
+
 		length := min(window, f.length-at)
 		if err := m.step(ctx, length); err != nil {
 			return err
 		}
+
 		began := time.Now()
 		err := f.part(at, length, whole, func(l pageList) error {
 			m.throttle(ctx, time.Since(began))
@@ -288,9 +294,11 @@ func (f *segmentFile) part(at, length int64, whole bool, use func(pageList) erro
 	defer func() { err = errors.Join(err, unix.Munmap(mem)) }()
 	size := os.Getpagesize()
 	resident := make([]byte, (len(mem)+size-1)/size)
-	if _, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&mem[0])), uintptr(len(mem)), uintptr(unsafe.Pointer(&resident[0]))); errno != 0 {
+	if _, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&mem[0])), uintptr(len(mem)),
+		uintptr(unsafe.Pointer(&resident[0]))); errno != 0 {
 		return fmt.Errorf("find resident pages: %w", errno)
 	}
+
 	begin := addressOf(mem)
 	var addresses []uintptr
 	for i, r := range resident {
@@ -300,6 +308,7 @@ func (f *segmentFile) part(at, length int64, whole bool, use func(pageList) erro
 			addresses = append(addresses, begin+uintptr(i*size))
 		}
 	}
+
 	find := func(some []uintptr) ([]int32, error) {
 		if err := f.checkInUse(); err != nil {
 			return nil, err
@@ -336,6 +345,7 @@ func touch(mem []byte, offsets []int) (err error) {
 	for _, at := range offsets {
 		touched ^= mem[at]
 	}
+
 	sink(touched)
 	return nil
 }

@@ -24,7 +24,10 @@ type Speed struct {
 // MeasureSpeed migrates 256 pages of the agent's own memory between two NUMA nodes. Its mappings stay in the CPU's caches,
 // unlike those of thousands of processes, so the results are lower bounds.
 func MeasureSpeed(a, b int) (s Speed, err error) {
-	const pages, mappings = 256, 32
+	const (
+		pages    = 256
+		mappings = 32
+	)
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	size := os.Getpagesize()
@@ -64,14 +67,17 @@ func MeasureSpeed(a, b int) (s Speed, err error) {
 			return s, err
 		}
 	}
-	s.Page, s.Process, s.Touch = times[0], max(0, times[1]-times[0])/mappings, max(0, times[2]-times[1])/mappings
+	s.Page = times[0]
+	s.Process = max(0, times[1]-times[0]) / mappings
+	s.Touch = max(0, times[2]-times[1]) / mappings
 	return s, nil
 }
 
 // timeMoves moves pages back and forth, and returns the shortest times for one page and for a call that moves none.
 func timeMoves(addresses []uintptr, a, b int) (page, call time.Duration, err error) {
 	move := func(to int, some []uintptr) (cpu, elapsed time.Duration) {
-		began, beganCPU := time.Now(), threadCPUTime()
+		began := time.Now()
+		beganCPU := threadCPUTime()
 		left, failed := (&Mover{To: to}).migrateBatch(0, some, nodesIn(0))
 		if failed == nil && len(left) > len(addresses)/2 {
 			failed = fmt.Errorf("the test pages did not move to node %d", to)
@@ -80,11 +86,13 @@ func timeMoves(addresses []uintptr, a, b int) (page, call time.Duration, err err
 		return threadCPUTime() - beganCPU, time.Since(began)
 	}
 	move(a, addresses)
-	page, call = time.Hour, time.Hour
+	page = time.Hour
+	call = time.Hour
 	for _, to := range []int{b, a, b} {
 		all, _ := move(to, addresses)
 		fixed, elapsed := move(to, addresses[:1])
-		page, call = min(page, max(all-fixed, all/4)/time.Duration(len(addresses))), min(call, elapsed)
+		page = min(page, max(all-fixed, all/4)/time.Duration(len(addresses)))
+		call = min(call, elapsed)
 	}
 	return page, call, err
 }

@@ -25,6 +25,7 @@ func Untouched(procRoot string, pid int) (map[int64]int64, error) {
 		size, bytes, err = a.untouched(dir, pid)
 		bySize[size] += bytes
 	}
+
 	switch {
 	case err == nil:
 		return bySize, nil
@@ -41,11 +42,13 @@ func (a area) untouched(dir string, pid int) (size, bytes int64, err error) {
 	if unix.Stat(a.file(dir), &file) != nil {
 		return hugeStride, bytes, nil // assume the worst
 	}
+
 	size = int64(file.Blksize)
 	if a.shared() {
 		// The file counts the pages that any process has touched (hugetlb_add_to_page_cache in mm/hugetlb.c).
 		return size, max(0, max(bytes, file.Size)-file.Blocks*blockBytes), nil
 	}
+
 	on := map[int]int64{}
 	err = a.countHuge(pid, on)
 	for _, touched := range on {

@@ -24,6 +24,7 @@ func Descriptors(root string, pid, limit int, visit func(fd int, link string) bo
 		if err != nil || size == 0 {
 			return n, err == nil, err
 		}
+
 		_, _, names = unix.ParseDirent(entries[:size], limit-n, names[:0])
 		scratch.cached.Add(int64(len(names)))
 		for _, name := range names {
@@ -50,6 +51,7 @@ func SocketAt(root string, pid, fd int) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	scratch.cached.Add(1)
 	return SocketInode(string(link[:length])), nil
 }

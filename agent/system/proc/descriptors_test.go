@@ -14,6 +14,7 @@ func TestListOfDescriptorsIsBounded(t *testing.T) {
 	for _, fd := range []string{"0", "1", "2"} {
 		require.NoError(t, os.Symlink("/dev/null", root+"/7/fd/"+fd))
 	}
+
 	for limit, want := range map[int]int{2: 2, 4: 3} {
 		visited := 0
 		n, whole, err := Descriptors(root, 7, limit, func(int, string) bool {

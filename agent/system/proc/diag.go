@@ -20,17 +20,27 @@ const (
 	diagInfo        = 2 // INET_DIAG_INFO
 
 	// In both inet_diag_req and inet_diag_msg.
-	familyAt, cookieAt     = 0, 44
-	localPortAt, localAt   = 4, 8
-	remotePortAt, remoteAt = 6, 24
+	familyAt     = 0
+	cookieAt     = 44
+	localPortAt  = 4
+	localAt      = 8
+	remotePortAt = 6
+	remoteAt     = 24
 	// In inet_diag_req.
-	extensionsAt, statesAt = 3, 52
+	extensionsAt = 3
+	statesAt     = 52
 	// In inet_diag_msg.
-	stateAt, userAt, inodeAt = 1, 64, 68
+	stateAt = 1
+	userAt  = 64
+	inodeAt = 68
 	// In tcp_info.
-	unackedAt, roundTripAt, retransmittedAt, deliveredAt = 24, 68, 100, 192
-	lastSentAt, lastReceivedAt                           = 44, 52
-	dataSentAt                                           = 156
+	unackedAt       = 24
+	roundTripAt     = 68
+	retransmittedAt = 100
+	deliveredAt     = 192
+	lastSentAt      = 44
+	lastReceivedAt  = 52
+	dataSentAt      = 156
 )
 
 // Ends identifies a connection in little memory.
@@ -47,7 +57,8 @@ func EndsOf(local, remote netip.AddrPort) Ends {
 // appendRequest appends a netlink message with a struct inet_diag_req.
 func (n *Network) appendRequest(b []byte, flags uint16, states States, e Ends) []byte {
 	var r [diagRequestSize]byte
-	local, remote := netip.AddrFrom16(e.local).Unmap(), netip.AddrFrom16(e.remote).Unmap()
+	local := netip.AddrFrom16(e.local).Unmap()
+	remote := netip.AddrFrom16(e.remote).Unmap()
 	r[familyAt] = unix.AF_INET6
 	if local.Is4() {
 		r[familyAt] = unix.AF_INET
@@ -74,6 +85,7 @@ func parseMessage(m []byte) (Socket, error) {
 	if len(m) < diagMessageSize {
 		return Socket{}, fmt.Errorf("socket message of %d bytes is too short", len(m))
 	}
+
 	info := attribute(m[diagMessageSize:], diagInfo)
 	return Socket{
 		Local:          addressAt(m, localAt, localPortAt),

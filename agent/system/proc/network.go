@@ -69,9 +69,11 @@ func visitNetwork(target int, f func() error) (restored bool, err error) {
 	if unix.Fstat(home, &here) == nil && unix.Fstat(target, &there) == nil && here.Ino == there.Ino {
 		return true, f()
 	}
+
 	if err := unix.Setns(target, unix.CLONE_NEWNET); err != nil {
 		return true, err
 	}
+
 	err = f()
 	return unix.Setns(home, unix.CLONE_NEWNET) == nil, err
 }
@@ -109,6 +111,7 @@ func (n *Network) Lookup(connections []Ends, visit func(Socket)) error {
 		if _, err := unix.Write(n.fd, requests); err != nil {
 			return fmt.Errorf("look up sockets: %w", err)
 		}
+
 		for range batch {
 			if _, err := n.receive(Established, visit); err != nil && !errors.Is(err, unix.ENOENT) {
 				return fmt.Errorf("look up a socket: %w", err)
@@ -124,6 +127,7 @@ func (n *Network) receive(states States, visit func(Socket)) (done bool, err err
 	if err != nil {
 		return false, err
 	}
+
 	messages, err := syscall.ParseNetlinkMessage(n.replies[:size])
 	for _, m := range messages {
 		if m.Header.Type == unix.NLMSG_DONE || m.Header.Type == unix.NLMSG_ERROR {

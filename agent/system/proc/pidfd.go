@@ -76,10 +76,13 @@ func isZombie(dir int) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+
 	fields := bytes.Fields(line[bytes.LastIndexByte(line[:n], ')')+1 : n])
 	if len(fields) < 18 {
 		return false, errors.New("the stat file of the process is too short")
 	}
-	state, threads := string(fields[0]), string(fields[17])
+
+	state := string(fields[0])
+	threads := string(fields[17])
 	return state == "X" || state == "Z" && threads == "1", nil
 }

@@ -14,7 +14,10 @@ import (
 func startSleep(t *testing.T) *exec.Cmd {
 	cmd := exec.Command("sleep", "600")
 	require.NoError(t, cmd.Start())
-	t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
 	return cmd
 }
 
@@ -28,7 +31,8 @@ func TestDescriptorFollowsOneProcess(t *testing.T) {
 		"Linux 4.19":         {kerneltest.SyscallsAfter419, unix.ENOSYS},
 		"old seccomp filter": {kerneltest.SyscallsAfter419, unix.EPERM},
 	} {
-		target, other := startSleep(t), startSleep(t)
+		target := startSleep(t)
+		other := startSleep(t)
 		t.Run(name, func(t *testing.T) {
 			runtime.LockOSThread() // the thread and its filter end with the subtest
 			require.NoError(t, kerneltest.BlockSyscallsInThread(c.firstMissing, kerneltest.LastSyscall, c.errno))

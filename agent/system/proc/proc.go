@@ -82,7 +82,8 @@ func (h Handler) await(p *change.ProcessStop, done func(stopped, all int) bool) 
 			return err
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("after %v, only %d of %d threads of process %d have stopped: the others may be waiting for a disk", signalTimeout, stopped, all, p.PID)
+			return fmt.Errorf("after %v, only %d of %d threads of process %d have stopped: the others may be waiting for a disk",
+				signalTimeout, stopped, all, p.PID)
 		}
 	}
 }
@@ -100,6 +101,7 @@ func (h Handler) signal(p *change.ProcessStop, sig unix.Signal) error {
 	if _, err := h.dir(p); err != nil {
 		return err
 	}
+
 	err = SignalPidfd(fd, p.PID, sig)
 	if errors.Is(err, unix.ESRCH) {
 		return ErrEnded

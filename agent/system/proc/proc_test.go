@@ -47,6 +47,7 @@ func TestStopAndContinue(t *testing.T) {
 		require.NoError(t, h.Revert(c))
 		stands(t, c, false)
 	}
+
 	require.NoError(t, h.Apply(c))
 	kill()
 	require.NoError(t, h.Revert(c))

@@ -44,11 +44,13 @@ func (s *scratchMount) replace(root string) {
 	if s.mounted {
 		unix.Close(s.fd)
 	}
-	s.root, s.mounted = root, false
+	s.root = root
+	s.mounted = false
 	s.cached.Store(0)
 	if SharesPIDs(root) {
 		fd, err := mountProcesses()
-		s.fd, s.mounted = fd, err == nil
+		s.fd = fd
+		s.mounted = err == nil
 	}
 }
 
@@ -62,6 +64,7 @@ func mountProcesses() (int, error) {
 	if err := unix.FsconfigSetString(config, "subset", "pid"); err != nil {
 		return 0, err
 	}
+
 	if err := unix.FsconfigCreate(config); err != nil {
 		return 0, err
 	}

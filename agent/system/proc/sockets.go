@@ -74,6 +74,7 @@ func readTables(root string, pid int, states States, visit func(Socket)) error {
 		if err != nil {
 			return err
 		}
+
 		err = parseTable(f, states, visit)
 		f.Close()
 		if err != nil {
@@ -91,6 +92,7 @@ func parseTable(r io.Reader, states States, visit func(Socket)) error {
 		if len(fields) == 0 || fields[0] == "sl" {
 			continue
 		}
+
 		s, ok := parseRow(fields)
 		switch {
 		case !ok:
@@ -106,10 +108,17 @@ func parseTable(r io.Reader, states States, visit func(Socket)) error {
 
 // parseRow parses the columns that get_tcp4_sock prints.
 func parseRow(fields []string) (Socket, bool) {
-	const localColumn, remoteColumn, stateColumn, userColumn, inodeColumn = 1, 2, 3, 7, 9
+	const (
+		localColumn  = 1
+		remoteColumn = 2
+		stateColumn  = 3
+		userColumn   = 7
+		inodeColumn  = 9
+	)
 	if len(fields) <= inodeColumn {
 		return Socket{}, false
 	}
+
 	state, errState := strconv.ParseUint(fields[stateColumn], 16, 4)
 	user, errUser := strconv.ParseUint(fields[userColumn], 10, 32)
 	inode, errInode := strconv.ParseUint(fields[inodeColumn], 10, 64)
@@ -129,9 +138,11 @@ func parseAddress(text string) netip.AddrPort {
 	if errAddress != nil || errPort != nil || len(raw)%wordBytes != 0 {
 		return netip.AddrPort{}
 	}
+
 	for word := range slices.Chunk(raw, wordBytes) {
 		binary.NativeEndian.PutUint32(word, binary.BigEndian.Uint32(word))
 	}
+
 	address, _ := netip.AddrFromSlice(raw)
 	return netip.AddrPortFrom(address.Unmap(), uint16(port))
 }

@@ -64,7 +64,8 @@ func TestDumpsLookupsAndTablesAgree(t *testing.T) {
 		}
 		require.NoError(t, err)
 		defer l.Close()
-		local, accepted := addressOf(l.Addr()), accept(t, l, 3*lookupBatch)
+		local := addressOf(l.Addr())
+		accepted := accept(t, l, 3*lookupBatch)
 		ends := []Ends{EndsOf(local, netip.AddrPortFrom(local.Addr(), 1))} // the kernel answers with the listener
 		for _, c := range accepted {
 			ends = append(ends, EndsOf(local, addressOf(c.RemoteAddr())))
@@ -75,7 +76,8 @@ func TestDumpsLookupsAndTablesAgree(t *testing.T) {
 		require.NoError(t, err)
 		defer n.Close()
 		n.Statistics = true
-		found, dumped := map[uint64]Socket{}, map[uint64]Socket{}
+		found := map[uint64]Socket{}
+		dumped := map[uint64]Socket{}
 		into := func(all map[uint64]Socket) func(Socket) {
 			return func(s Socket) {
 				s.Silent = 0 // it grows between the readings

@@ -127,6 +127,7 @@ func open(procRoot string, pid int, name string, fileType uint32, typeName strin
 	if st.Mode&unix.S_IFMT != fileType {
 		return nil, fmt.Errorf("%q in the instance is not %s", name, typeName)
 	}
+
 	// Reopen through the descriptor, in case the file was replaced. Without O_NONBLOCK, a lease on the
 	// file could block the open (F_SETLEASE in fcntl(2)).
 	f, err := os.OpenFile(fmt.Sprintf("/proc/self/fd/%d", fd), os.O_RDONLY|unix.O_NONBLOCK, 0)
@@ -144,10 +145,12 @@ func find(procRoot string, pid int, name string) (fd int, st unix.Stat_t, err er
 		return -1, st, fmt.Errorf("open the root of process %d: %w", pid, err)
 	}
 	defer unix.Close(root)
-	fd, err = OpenAt(root, name, &unix.OpenHow{Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: unix.RESOLVE_IN_ROOT | unix.RESOLVE_NO_MAGICLINKS})
+	fd, err = OpenAt(root, name,
+		&unix.OpenHow{Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: unix.RESOLVE_IN_ROOT | unix.RESOLVE_NO_MAGICLINKS})
 	if err != nil {
 		return -1, st, fmt.Errorf("find %q in the instance: %w", name, err)
 	}
+
 	if err := unix.Fstat(fd, &st); err != nil {
 		unix.Close(fd)
 		return -1, st, fmt.Errorf("stat %q in the instance: %w", name, err)

@@ -35,7 +35,12 @@ func TestOnlyTheBeginningOfARegularFileIsRead(t *testing.T) {
 		require.NoError(t, err)
 		require.EqualValues(t, 10, st.Size)
 	}
-	for name, says := range map[string]string{"pipe": "not a regular file", "folder": "not a regular file", "out": "no such file", "none": "no such file"} {
+	for name, says := range map[string]string{
+		"pipe":   "not a regular file",
+		"folder": "not a regular file",
+		"out":    "no such file",
+		"none":   "no such file",
+	} {
 		began := time.Now()
 		_, err := f.Read(proc, 42, "/data/"+name, 8)
 		require.ErrorContains(t, err, says, name)
@@ -73,6 +78,7 @@ func TestAVolumeThatHangsHoldsOneThread(t *testing.T) {
 			require.ErrorContains(t, err, "file: no response within 2s")
 			require.Equal(t, fileTimeout, time.Since(began))
 		}
+
 		require.EqualValues(t, 1, asked.Load())
 		b, err := await(&f, "another", func() ([]byte, error) { return []byte("here"), nil })
 		require.NoError(t, err)

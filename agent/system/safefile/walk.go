@@ -57,6 +57,7 @@ func (w *walk) follow(path string) error {
 			return err
 		}
 	}
+
 	for name := range strings.SplitSeq(path, "/") {
 		if err := w.step(name); err != nil {
 			return err
@@ -78,6 +79,7 @@ func (w *walk) step(name string) error {
 	if name != "" && name != "." && name != ".." {
 		return w.descend(name)
 	}
+
 	switch kind, err := fileType(w.top()); {
 	case err != nil:
 		return err
@@ -93,10 +95,12 @@ func (w *walk) descend(name string) error {
 	if len(w.stack) > maxDepth {
 		return unix.ENAMETOOLONG
 	}
+
 	fd, err := unix.Openat(w.top(), name, unix.O_PATH|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return err
 	}
+
 	w.stack = append(w.stack, fd)
 	if w.resolve&unix.RESOLVE_NO_XDEV != 0 {
 		if err := checkSameMount(w.stack[0], fd); err != nil {
@@ -106,10 +110,12 @@ func (w *walk) descend(name string) error {
 	if kind, err := fileType(fd); err != nil || kind != unix.S_IFLNK {
 		return err
 	}
+
 	target, err := w.readLink(fd)
 	if err != nil {
 		return err
 	}
+
 	w.truncate(len(w.stack) - 1)
 	return w.follow(target)
 }

@@ -56,6 +56,7 @@ func TestEmulationMatchesOpenat2(t *testing.T) {
 			paths = append(paths, paths[i]+"/"+name)
 		}
 	}
+
 	before, err := os.ReadDir("/proc/self/fd")
 	require.NoError(t, err)
 	for _, how := range []unix.OpenHow{
@@ -73,6 +74,7 @@ func TestEmulationMatchesOpenat2(t *testing.T) {
 			require.Equal(t, []any{want, wantErr}, []any{got, err}, "%q with %+v", path, how)
 		}
 	}
+
 	after, err := os.ReadDir("/proc/self/fd")
 	require.NoError(t, err)
 	require.Len(t, after, len(before), "leaked descriptors")
@@ -86,7 +88,8 @@ func TestEmulationRejectsMountsMagicLinksAndDeepPaths(t *testing.T) {
 	_, err = emulate(openDir(t, "/proc/self"), "root", how)
 	require.ErrorIs(t, err, unix.ELOOP)
 
-	dir, deep := t.TempDir(), strings.Repeat("/d", maxDepth+1)
+	dir := t.TempDir()
+	deep := strings.Repeat("/d", maxDepth+1)
 	require.NoError(t, os.MkdirAll(dir+deep, 0o755))
 	_, err = emulate(openDir(t, dir), deep, how)
 	require.ErrorIs(t, err, unix.ENAMETOOLONG)

@@ -98,6 +98,7 @@ func (h *Handler) Prepare(c *change.Change) error {
 		if state := u.text("ActiveState"); state != "active" {
 			return fmt.Errorf("%s is %s: wait until it is active", s.Unit, state)
 		}
+
 		group, err := m.GetServicePropertyContext(ctx, s.Unit, "ControlGroup")
 		if err != nil {
 			return fmt.Errorf("get the cgroup of %s from systemd: %w", s.Unit, err)
@@ -105,6 +106,7 @@ func (h *Handler) Prepare(c *change.Change) error {
 		if at, _ := group.Value.Value().(string); at != s.Group {
 			return fmt.Errorf("%s is in cgroup %q instead of %q, where the instance was found: retry in a few seconds", s.Unit, at, s.Group)
 		}
+
 		// systemd propagates a stop along these dependencies (core/unit-dependency-atom.c).
 		for _, relation := range []string{"RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo"} {
 			if err := checkInactive(ctx, m, u.list(relation), "would be stopped with "+s.Unit+" and not be restarted"); err != nil {
@@ -114,6 +116,7 @@ func (h *Handler) Prepare(c *change.Change) error {
 		if err := checkInactive(ctx, m, u.list("TriggeredBy"), "could start "+s.Unit+" before the fault ends"); err != nil {
 			return err
 		}
+
 		t, err := unitProperties(ctx, m, timerOf(s.Unit))
 		if err == nil && t.text("LoadState") != "not-found" {
 			return fmt.Errorf("%s already exists, and Mooring needs that name to restart %s: remove it first", timerOf(s.Unit), s.Unit)
@@ -145,10 +148,12 @@ func (h *Handler) Apply(c change.Change) error {
 		if err != nil {
 			return err
 		}
+
 		left := s.Deadline - h.boot()
 		if left <= 0 {
 			return fmt.Errorf("the deadline of %s has passed", s.Unit)
 		}
+
 		type elapse struct {
 			Base string
 			USec uint64
@@ -165,12 +170,14 @@ func (h *Handler) Apply(c change.Change) error {
 		if err != nil {
 			return fmt.Errorf("create the timer that restarts %s at the deadline: %w", s.Unit, err)
 		}
+
 		if state, err := h.await(ctx, m, timerOf(s.Unit), "active"); err != nil || state != "active" {
 			return errors.Join(fmt.Errorf("the timer that restarts %s is %q", s.Unit, state), err)
 		}
 		if _, err := m.StopUnitContext(ctx, s.Unit, "replace", nil); err != nil {
 			return fmt.Errorf("stop %s: %w", s.Unit, err)
 		}
+
 		state, err := h.await(ctx, m, s.Unit, "inactive", "failed")
 		if err == nil && state == "active" {
 			err = fmt.Errorf("%s is still active after it was stopped", s.Unit)
@@ -227,10 +234,12 @@ func (h *Handler) Observe(s *change.ServiceStop) (lines []string, err error) {
 		if err != nil {
 			return err
 		}
+
 		lines = []string{"stopped"}
 		if u.up() {
 			lines = []string{"started"}
 		}
+
 		t, err := unitProperties(ctx, m, timerOf(s.Unit))
 		if err == nil && t.text("ActiveState") == "active" {
 			lines = append(lines, timerOf(s.Unit))
@@ -247,6 +256,7 @@ func (h *Handler) await(ctx context.Context, m manager, unit string, states ...s
 		if err != nil {
 			return "", err
 		}
+
 		now := u.text("ActiveState")
 		for _, s := range states {
 			// The state is not final while the unit has a pending job.

@@ -27,7 +27,12 @@ type fake struct {
 
 func newFake() *fake {
 	return &fake{units: map[string]unit{
-		"db.service": {"ActiveState": "active", "ControlGroup": "/system.slice/db.service", "RequiredBy": []string{"app.service"}, "TriggeredBy": []string{"db.socket"}},
+		"db.service": {
+			"ActiveState":  "active",
+			"ControlGroup": "/system.slice/db.service",
+			"RequiredBy":   []string{"app.service"},
+			"TriggeredBy":  []string{"db.socket"},
+		},
 	}}
 }
 
@@ -102,11 +107,15 @@ func (f *fake) StopUnitContext(_ context.Context, name, _ string, _ chan<- strin
 func (f *fake) Close() {}
 
 func stopped() change.Change {
-	return change.Change{Class: change.Service, Service: &change.ServiceStop{Unit: "db.service", Group: "/system.slice/db.service", Deadline: time.Hour + time.Minute}}
+	return change.Change{
+		Class:   change.Service,
+		Service: &change.ServiceStop{Unit: "db.service", Group: "/system.slice/db.service", Deadline: time.Hour + time.Minute},
+	}
 }
 
 func TestAServiceIsStoppedOnceItsStartIsCertain(t *testing.T) {
-	f, c := newFake(), stopped()
+	f := newFake()
+	c := stopped()
 	h := f.handler()
 	require.NoError(t, h.Prepare(&c))
 	require.Empty(t, f.calls, "a dry run does nothing")
@@ -122,13 +131,15 @@ func TestAServiceIsStoppedOnceItsStartIsCertain(t *testing.T) {
 		require.NoError(t, h.Revert(c))
 		require.Equal(t, []string{"start db.service", "stop db.timer"}, f.calls[2:], "the second time there is nothing to do")
 	}
+
 	after, err := h.Observe(c.Service)
 	require.NoError(t, err)
 	require.Equal(t, before, after)
 }
 
 func TestWithoutATimerNothingIsStopped(t *testing.T) {
-	f, c := newFake(), stopped()
+	f := newFake()
+	c := stopped()
 	f.refuse = "arm"
 	require.ErrorContains(t, f.handler().Apply(c), "create the timer that restarts db.service at the deadline: access denied")
 	require.Len(t, f.calls, 1)
@@ -138,7 +149,8 @@ func TestWithoutATimerNothingIsStopped(t *testing.T) {
 }
 
 func TestAServiceThatTakesItsTimeIsNotAwaitedForEver(t *testing.T) {
-	f, c := newFake(), stopped()
+	f := newFake()
+	c := stopped()
 	f.slow = 1 << 30
 	require.ErrorContains(t, f.handler().Apply(c), "still active")
 	for _, state := range []string{"active", "deactivating", "failed"} {
@@ -147,6 +159,7 @@ func TestAServiceThatTakesItsTimeIsNotAwaitedForEver(t *testing.T) {
 		require.ErrorContains(t, f.handler().Revert(c), "db.service was started but is "+state+": see `systemctl status db.service`")
 		require.Equal(t, []string{"start db.service"}, f.calls, "the timer stays until the service is up")
 	}
+
 	f.units["db.service"] = unit{"ActiveState": "active"}
 	f.calls = nil
 	f.slow = 0
@@ -155,7 +168,8 @@ func TestAServiceThatTakesItsTimeIsNotAwaitedForEver(t *testing.T) {
 }
 
 func TestForeignTimerIsLeftAlone(t *testing.T) {
-	f, c := newFake(), stopped()
+	f := newFake()
+	c := stopped()
 	f.units["db.timer"] = unit{"ActiveState": "active", "LoadState": "loaded", "Description": "nightly"}
 	require.ErrorContains(t, f.handler().Prepare(&c), "db.timer already exists")
 	require.NoError(t, f.handler().Revert(c))
@@ -167,14 +181,24 @@ func TestServicesThatCannotBeStoppedAloneAreRefused(t *testing.T) {
 		edit func(f *fake)
 		says string
 	}{
-		"one that does not run":           {func(f *fake) { f.units["db.service"]["ActiveState"] = "failed" }, "db.service is failed: wait until it is active"},
-		"one of another cgroup":           {func(f *fake) { f.units["db.service"]["ControlGroup"] = "/system.slice/x.service" }, "where the instance was found"},
-		"one that another needs":          {func(f *fake) { f.units["app.service"] = unit{"ActiveState": "active"} }, "app.service is active and would be stopped with db.service"},
-		"one that a connection starts":    {func(f *fake) { f.units["db.socket"] = unit{"ActiveState": "active"} }, "db.socket is active and could start db.service"},
+		"one that does not run": {
+			func(f *fake) { f.units["db.service"]["ActiveState"] = "failed" }, "db.service is failed: wait until it is active",
+		},
+		"one of another cgroup": {
+			func(f *fake) { f.units["db.service"]["ControlGroup"] = "/system.slice/x.service" }, "where the instance was found",
+		},
+		"one that another needs": {
+			func(f *fake) { f.units["app.service"] = unit{"ActiveState": "active"} },
+			"app.service is active and would be stopped with db.service",
+		},
+		"one that a connection starts": {
+			func(f *fake) { f.units["db.socket"] = unit{"ActiveState": "active"} }, "db.socket is active and could start db.service",
+		},
 		"one that is only about to serve": {func(f *fake) { f.units["db.service"]["ActiveState"] = "activating" }, "wait until it is"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, c := newFake(), stopped()
+			f := newFake()
+			c := stopped()
 			row.edit(f)
 			require.ErrorContains(t, f.handler().Prepare(&c), row.says)
 			require.Empty(t, f.calls)

@@ -28,7 +28,8 @@ type Limits struct {
 func UnitOf(group string) string {
 	parts := strings.Split(strings.TrimPrefix(group, "/"), "/")
 	unit := parts[len(parts)-1]
-	if slices.ContainsFunc(parts[:len(parts)-1], func(above string) bool { return !strings.HasSuffix(above, ".slice") }) || typeOf(unit) == "" || typeOf(unit) == "Slice" {
+	if slices.ContainsFunc(parts[:len(parts)-1], func(above string) bool { return !strings.HasSuffix(above, ".slice") }) ||
+		typeOf(unit) == "" || typeOf(unit) == "Slice" {
 		return ""
 	}
 	return unit
@@ -101,11 +102,13 @@ func (u unit) mayKeep(l Limits, limits []limit) error {
 	if at := u.text("ControlGroup"); at != l.Group {
 		return fmt.Errorf("%s is in cgroup %q instead of %q, where the instance was found", l.Unit, at, l.Group)
 	}
+
 	for _, x := range limits {
 		if !x.keep && !u.has(x) {
 			return fmt.Errorf("systemd's %s for %s differs from the cgroup's and would overwrite it: another program has changed the cgroup", x.property, l.Unit)
 		}
 	}
+
 	cpus, _ := u["AllowedCPUs"].([]byte)
 	nodes, _ := u["AllowedMemoryNodes"].([]byte)
 	if l.Pinned && (len(cpus)+len(nodes) > 0 || slices.Contains(u.list("DelegateControllers"), "cpuset")) {

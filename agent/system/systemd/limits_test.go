@@ -10,7 +10,8 @@ import (
 // limited is a systemd whose db.service has 1 GiB and no limit of CPU.
 func limited() *fake {
 	f := newFake()
-	f.units["db.service"]["MemoryMax"], f.units["db.service"]["CPUQuotaPerSecUSec"] = uint64(1<<30), uint64(math.MaxUint64)
+	f.units["db.service"]["MemoryMax"] = uint64(1 << 30)
+	f.units["db.service"]["CPUQuotaPerSecUSec"] = uint64(math.MaxUint64)
 	return f
 }
 
@@ -19,12 +20,15 @@ func raised() Limits {
 }
 
 func TestSystemdTakesOverTheLimitsThatItIsToKeep(t *testing.T) {
-	f, l := limited(), raised()
+	f := limited()
+	l := raised()
 	require.NoError(t, f.handler().Keep(l))
 	require.Equal(t, []string{"set db.service MemoryMax=2147483648 runtime=true"}, f.calls)
-	l.CPUMillicores, l.KeepCPU = 1500, true
+	l.CPUMillicores = 1500
+	l.KeepCPU = true
 	require.NoError(t, f.handler().Keep(l))
-	require.Equal(t, []string{"set db.service CPUQuotaPerSecUSec=1500000 runtime=true", "set db.service MemoryMax=2147483648 runtime=true"}, f.calls[1:])
+	require.Equal(t, []string{"set db.service CPUQuotaPerSecUSec=1500000 runtime=true", "set db.service MemoryMax=2147483648 runtime=true"},
+		f.calls[1:])
 }
 
 func TestSystemdIsToldNothingThatWouldChangeMore(t *testing.T) {
@@ -32,22 +36,30 @@ func TestSystemdIsToldNothingThatWouldChangeMore(t *testing.T) {
 		edit func(f *fake, l *Limits)
 		says string
 	}{
-		"another limit that somebody wrote himself": {func(_ *fake, l *Limits) { l.CPUMillicores = 700 }, "CPUQuotaPerSecUSec for db.service differs"},
-		"a service of another cgroup":               {func(_ *fake, l *Limits) { l.Group = "/system.slice/x.service" }, "where the instance was found"},
+		"another limit that somebody wrote himself": {
+			func(_ *fake, l *Limits) { l.CPUMillicores = 700 }, "CPUQuotaPerSecUSec for db.service differs",
+		},
+		"a service of another cgroup": {
+			func(_ *fake, l *Limits) { l.Group = "/system.slice/x.service" }, "where the instance was found",
+		},
 		"the CPUs that a pin has chosen": {func(f *fake, l *Limits) {
-			f.units["db.service"]["AllowedCPUs"], l.Pinned = []byte{3}, true
+			f.units["db.service"]["AllowedCPUs"] = []byte{3}
+			l.Pinned = true
 		}, "undo its NUMA placement"},
 		"those of a container": {func(f *fake, l *Limits) {
-			f.units["db.service"]["DelegateControllers"], l.Pinned = []string{"cpu", "cpuset"}, true
+			f.units["db.service"]["DelegateControllers"] = []string{"cpu", "cpuset"}
+			l.Pinned = true
 		}, "undo its NUMA placement"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, l := limited(), raised()
+			f := limited()
+			l := raised()
 			row.edit(f, &l)
 			require.ErrorContains(t, f.handler().Keep(l), row.says)
 			require.Empty(t, f.calls)
 		})
 	}
+
 	f := limited()
 	f.refuse = "set"
 	require.ErrorContains(t, f.handler().Keep(raised()), "set the limits of db.service in systemd: access denied")

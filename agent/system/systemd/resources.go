@@ -33,9 +33,12 @@ func (r Resources) changedIn(record unit) []dbus.Property {
 		changed = append(changed, dbus.Property{Name: name, Value: value.MakeVariant(v)})
 	}
 
-	memory, weight, defaultWeight := "MemoryMax", "CPUWeight", int64(100)
+	memory := "MemoryMax"
+	weight := "CPUWeight"
+	defaultWeight := int64(100)
 	if r.CgroupV1 {
-		weight, defaultWeight = "CPUShares", 1024
+		weight = "CPUShares"
+		defaultWeight = 1024
 		// MemoryMax overrides MemoryLimit on both versions (cgroup_context_apply in core/cgroup.c).
 		if !record.isSet("MemoryMax") {
 			memory = "MemoryLimit"

@@ -44,7 +44,9 @@ const sleeper = "[Service]\nExecStart=/bin/sleep 600\n"
 
 func sleeping(d time.Duration) change.Change {
 	return change.Change{Class: change.Service, Service: &change.ServiceStop{
-		Unit: "db-for-a-test@1.service", Group: "/system.slice/system-db\\x2dfor\\x2da\\x2dtest.slice/db-for-a-test@1.service", Deadline: bootTime() + d,
+		Unit:     "db-for-a-test@1.service",
+		Group:    "/system.slice/system-db\\x2dfor\\x2da\\x2dtest.slice/db-for-a-test@1.service",
+		Deadline: bootTime() + d,
 	}}
 }
 
@@ -53,7 +55,8 @@ func TestSystemdStartsTheServiceAgain(t *testing.T) {
 	require.NoError(t, err)
 	t.Log(detail)
 	units(t, map[string]string{"db-for-a-test@1.service": sleeper})
-	h, c := New(), sleeping(15*time.Second)
+	h := New()
+	c := sleeping(15 * time.Second)
 	require.NoError(t, h.Prepare(&c))
 	require.NoError(t, h.Apply(c))
 	now, err := h.Observe(c.Service)
@@ -100,7 +103,10 @@ func TestSystemdStartsTheServiceAgain(t *testing.T) {
 }
 
 func TestLimitsOutliveADaemonReload(t *testing.T) {
-	const name, group = "limited-for-a-test.service", "/system.slice/limited-for-a-test.service"
+	const (
+		name  = "limited-for-a-test.service"
+		group = "/system.slice/limited-for-a-test.service"
+	)
 	units(t, map[string]string{name: sleeper + "MemoryMax=64M\n"})
 	m, err := dbus.NewWithContext(t.Context())
 	require.NoError(t, err)

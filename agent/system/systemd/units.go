@@ -40,6 +40,7 @@ func connectBelow(ctx context.Context, root string) (manager, error) {
 	if errBus == nil {
 		return c, nil
 	}
+
 	c, err := dbus.NewConnection(func() (*value.Conn, error) {
 		return dial(ctx, filepath.Join(root, "run/systemd/private"), false)
 	})
@@ -54,6 +55,7 @@ func dial(ctx context.Context, socket string, bus bool) (*value.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	err = c.Auth([]value.Auth{value.AuthExternal(strconv.Itoa(os.Getuid()))})
 	if err == nil && bus {
 		err = c.Hello()

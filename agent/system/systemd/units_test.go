@@ -30,8 +30,10 @@ func TestUpdateSetsOnlyWhatDiffers(t *testing.T) {
 		"all of v1": {v1, Resources{CgroupV1: true, CPUMillicores: 1000, MemoryBytes: 1 << 31, CPUWeight: 1024}, []string{
 			"CPUQuotaPerSecUSec=1000000", "MemoryLimit=2147483648", "CPUShares=1024",
 		}},
-		"MemoryMax on v1":  {v2, Resources{CgroupV1: true, CPUMillicores: 500, MemoryBytes: 1 << 31}, []string{"MemoryMax=2147483648"}},
-		"limit of a fault": {v1, Resources{CgroupV1: true, CPUMillicores: 100, MemoryBytes: 1 << 31, KeepHigher: true}, []string{"MemoryLimit=2147483648"}},
+		"MemoryMax on v1": {v2, Resources{CgroupV1: true, CPUMillicores: 500, MemoryBytes: 1 << 31}, []string{"MemoryMax=2147483648"}},
+		"limit of a fault": {
+			v1, Resources{CgroupV1: true, CPUMillicores: 100, MemoryBytes: 1 << 31, KeepHigher: true}, []string{"MemoryLimit=2147483648"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := &fake{units: map[string]unit{"pod.slice": maps.Clone(c.record), "unmanaged.slice": c.record}}

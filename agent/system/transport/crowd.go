@@ -64,6 +64,7 @@ func (c *LimitedListener) admit(g *Guest, authenticated bool) {
 			has[o.from]++
 		}
 	}
+
 	if len(group) > c.maxConns {
 		// MaxFunc returns the first of equal elements, which is the oldest connection.
 		out := slices.MaxFunc(group, func(a, b *Guest) int { return cmp.Compare(has[a.from], has[b.from]) })

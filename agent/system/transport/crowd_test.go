@@ -42,11 +42,13 @@ func TestFloodEvictsItsOwnConnections(t *testing.T) {
 		theirs, _ := visit(t, c, "127.0.0.1")
 		flood = append(flood, theirs)
 	}
+
 	require.True(t, open(t, kubelet))
 	require.True(t, open(t, controller), "it has shown who it is")
 	for i, f := range flood {
 		require.Equal(t, i >= 17, open(t, f), i)
 	}
+
 	require.NoError(t, ours.Close())
 	visit(t, c, "127.0.0.3")
 	require.True(t, open(t, flood[17]), "there is room again")

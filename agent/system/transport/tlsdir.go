@@ -28,10 +28,12 @@ func LoadCertificates(dir string) (tls.Certificate, *x509.CertPool, error) {
 	if err != nil {
 		return tls.Certificate{}, nil, err
 	}
+
 	pem, err := os.ReadFile(filepath.Join(dir, "ca.crt"))
 	if err != nil {
 		return tls.Certificate{}, nil, err
 	}
+
 	cas := x509.NewCertPool()
 	if !cas.AppendCertsFromPEM(pem) {
 		return tls.Certificate{}, nil, errors.New("ca.crt contains no certificate")
@@ -71,15 +73,18 @@ func (r *Reloader) reload() {
 	if r.config != nil && slices.EqualFunc(files, r.files, sameVersion) {
 		return
 	}
+
 	r.files = files
 	var pair tls.Certificate
 	var cas *x509.CertPool
 	if err == nil {
 		pair, cas, err = LoadCertificates(r.Dir)
 	}
+
 	switch {
 	case err == nil:
-		r.config, r.err = r.Build(pair, cas), nil
+		r.config = r.Build(pair, cas)
+		r.err = nil
 	case r.config == nil:
 		r.err = err
 	default:

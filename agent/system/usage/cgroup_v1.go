@@ -56,6 +56,7 @@ func cpuacct1(dir string, g *state.GroupUsage) error {
 	if err != nil {
 		return err
 	}
+
 	g.CPU.Usage = time.Duration(n)
 	return readFlat(filepath.Join(dir, "cpuacct.stat"), func(key []byte, n int64) {
 		switch string(key) {
@@ -144,6 +145,7 @@ func (r *Reader) blkio1(dir string, g *state.GroupUsage) error {
 			return fmt.Errorf("read %s: %w", file.name, err)
 		}
 	}
+
 	// g.Disks has only the device order so far. Copy the values from the map.
 	for i := range g.Disks {
 		g.Disks[i] = *disks[g.Disks[i].Device]
@@ -167,19 +169,23 @@ func parseBlkio(data []byte, disks map[string]*state.DiskUsage, order *[]state.D
 		if string(f[0]) == unknownDevice {
 			return nil
 		}
+
 		if !bytes.Contains(f[0], []byte(":")) {
 			return errors.New("no device number")
 		}
+
 		n, err := number(f[2])
 		if err != nil {
 			return err
 		}
+
 		d := disks[string(f[0])]
 		if d == nil {
 			d = &state.DiskUsage{Device: string(f[0])}
 			disks[d.Device] = d
 			*order = append(*order, *d)
 		}
+
 		read, write := fields(d)
 		switch string(f[1]) {
 		case "Read":

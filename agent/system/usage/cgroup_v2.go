@@ -114,6 +114,7 @@ func parseIOStat(data []byte, device func(number string) string) ([]state.DiskUs
 		for len(f) > 1 && (bytes.Contains(f[1], []byte(":")) || string(f[1]) == unknownDevice) {
 			f = f[1:]
 		}
+
 		d := state.DiskUsage{Device: string(f[0])}
 		if len(f) == 1 || d.Device == unknownDevice {
 			return nil
@@ -121,6 +122,7 @@ func parseIOStat(data []byte, device func(number string) string) ([]state.DiskUs
 		if !bytes.Contains(f[0], []byte(":")) {
 			return errors.New("no device number")
 		}
+
 		for _, item := range f[1:] {
 			key, value, _ := bytes.Cut(item, []byte("="))
 			var into *int64
@@ -136,12 +138,14 @@ func parseIOStat(data []byte, device func(number string) string) ([]state.DiskUs
 			default:
 				continue
 			}
+
 			n, err := number(value)
 			if err != nil {
 				return err
 			}
 			*into = n
 		}
+
 		d.Device = device(d.Device)
 		disks = append(disks, d)
 		return nil

@@ -46,7 +46,8 @@ func (s *Surveyor) tcpCounters(pid int) (c tcpCounters, err error) {
 // connections summarizes the established connections to an instance's ports. A dump walks all connections of the node,
 // so it is the last resort: without traffic nothing is read, and a stable pool is looked up by its addresses.
 func (s *Surveyor) connections(in *state.Instance, k *surveyed) (*state.Connections, error) {
-	started, l := s.now(), &k.list
+	started := s.now()
+	l := &k.list
 	counters, err := s.tcpCounters(in.MainPID)
 	size := s.sizeOf(in)
 	similar := l.isCloseTo(counters) && (!in.HostNetwork || size > 0 && l.tolerates(size-l.size))
@@ -59,6 +60,7 @@ func (s *Surveyor) connections(in *state.Instance, k *surveyed) (*state.Connecti
 		s.peers.surveyed(in.ID, started, func(t *tracked) { t.observeIdle(started) })
 		return l.summary, nil
 	}
+
 	var sockets []socket
 	if usable {
 		sockets, _ = lookUp(s.root, in, l.ends) // the dump reports a lasting error
@@ -70,8 +72,10 @@ func (s *Surveyor) connections(in *state.Instance, k *surveyed) (*state.Connecti
 			return nil, err
 		}
 	}
+
 	s.peers.surveyed(in.ID, started, func(t *tracked) { t.observe(sockets, started) })
-	l.counters, l.summary = counters, k.summarise(sockets)
+	l.counters = counters
+	l.summary = k.summarise(sockets)
 	if !complete {
 		l.summary.Count = len(l.ends) // the missing ones may have been replaced
 	}
@@ -120,7 +124,8 @@ func endsOf(sockets []socket) []proc.Ends {
 // baseline.
 func (k *surveyed) summarise(sockets []socket) *state.Connections {
 	c := &state.Connections{Count: len(sockets)}
-	first, before := k.retransmitted == nil, k.total
+	first := k.retransmitted == nil
+	before := k.total
 	now := map[uint64]uint32{}
 	var sum time.Duration
 	for _, s := range sockets {
@@ -134,10 +139,13 @@ func (k *surveyed) summarise(sockets []socket) *state.Connections {
 			now[s.cookie] = s.retransmitted
 		}
 	}
+
 	if len(sockets) > 0 {
 		c.MeanRoundTrip = sum / time.Duration(len(sockets))
 	}
-	k.retransmitted, k.lossy = now, k.total-before >= manyRetransmissions
+
+	k.retransmitted = now
+	k.lossy = k.total-before >= manyRetransmissions
 	c.Retransmissions = k.total
 	return c
 }

@@ -14,7 +14,8 @@ import (
 
 // The sockets are real. The namespace's counters are not, because other programs move them.
 func TestSocketsAreDumpedOnlyForAReason(t *testing.T) {
-	root, now := t.TempDir(), time.Now()
+	root := t.TempDir()
+	now := time.Now()
 	require.NoError(t, os.MkdirAll(root+"/7/net", 0o700))
 	require.NoError(t, os.Symlink("/proc/self/ns", root+"/7/ns"))
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -32,9 +33,11 @@ func TestSocketsAreDumpedOnlyForAReason(t *testing.T) {
 		return server
 	}
 	in := state.Instance{ID: "a", MainPID: 7, Ports: []uint16{uint16(l.Addr().(*net.TCPAddr).Port)}}
-	peers, k := &PeerTracker{}, &surveyed{}
+	peers := &PeerTracker{}
+	k := &surveyed{}
 	peers.Begin([]state.Instance{in})
-	s, began := NewSurveyor(root, WithClock(func() time.Time { return now }), WithPeerTracker(peers)), now
+	s := NewSurveyor(root, WithClock(func() time.Time { return now }), WithPeerTracker(peers))
+	began := now
 	survey := func(open, segments, retransmitted int) string {
 		table := fmt.Appendln(nil, "Tcp: CurrEstab PassiveOpens OutSegs RetransSegs\nTcp:", open, accepted, segments, retransmitted)
 		require.NoError(t, os.WriteFile(root+"/7/net/snmp", table, 0o600))

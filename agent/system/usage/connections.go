@@ -54,6 +54,7 @@ func SocketsOf(procRoot string, in *state.Instance, clients, local []netip.AddrP
 	if found, err := lookUp(procRoot, in, ends); err == nil && 2*len(found) > len(clients) {
 		return cookies(found), local, nil
 	}
+
 	all, err := established(procRoot, in)
 	distinct := map[netip.AddrPort]bool{}
 	for _, s := range all {
@@ -95,13 +96,16 @@ func dumpPorts(procRoot string, in *state.Instance, ports []uint16) ([]socket, e
 		return nil, err
 	}
 	defer n.Close()
-	out, wanted := []socket{}, make(map[uint16]bool, len(ports))
+	out := []socket{}
+	wanted := make(map[uint16]bool, len(ports))
 	for _, port := range ports {
 		wanted[port] = true
 	}
+
 	if len(ports) > maxDumps || len(ports) == 0 {
 		ports = []uint16{0} // all ports
 	}
+
 	for _, port := range ports {
 		err := n.Dump(proc.Established, port, func(s proc.Socket) {
 			if wanted[s.Local.Port()] || len(wanted) == 0 {

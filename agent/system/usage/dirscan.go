@@ -69,6 +69,7 @@ func (s *Surveyor) claim(c *contents, id directoryID) bool {
 			}
 		}
 	}
+
 	c.walked = id
 	return true
 }
@@ -95,6 +96,7 @@ func (s *Surveyor) addContents(in *state.Instance, dirs Dirs, k *surveyed, v *st
 	if k.contents == nil {
 		k.contents = map[string]*contents{}
 	}
+
 	for i := range v.Directories {
 		d := &v.Directories[i]
 		c := k.contents[d.Path]
@@ -102,6 +104,7 @@ func (s *Surveyor) addContents(in *state.Instance, dirs Dirs, k *surveyed, v *st
 			c = &contents{next: s.now().Add(firstScanDelay)}
 			k.contents[d.Path] = c
 		}
+
 		d.Contents = c.found
 		if c.err != "" {
 			v.Err = strings.TrimPrefix(v.Err+"\n"+c.err, "\n")
@@ -147,13 +150,15 @@ func (s *Surveyor) finishScan(k *surveyed, c *contents, path string, w *walk, er
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.now()
-	c.busy, c.err = false, ""
+	c.busy = false
+	c.err = ""
 	if ended(err) || errors.Is(err, errShared) {
 		c.walked = directoryID{}
 		c.next = now.Add(firstScanDelay) // give the next server time to start, or the other scan time to end
 		k.publish(path, c)
 		return
 	}
+
 	c.next = now.Add(max(s.scanPause(), now.Sub(w.began)))
 	if err != nil {
 		// Permission errors are expected, for example for backups on NFS with root_squash.
@@ -162,6 +167,7 @@ func (s *Surveyor) finishScan(k *surveyed, c *contents, path string, w *walk, er
 		}
 		return
 	}
+
 	c.found = &state.Contents{Time: now, Bytes: int64(w.bytes), Inodes: int64(w.inodes + 0.5)}
 	k.publish(path, c)
 }
@@ -171,6 +177,7 @@ func (k *surveyed) publish(path string, c *contents) {
 	if k.last == nil || k.contents[path] != c {
 		return // the instance was removed during the scan
 	}
+
 	// Copy the survey, because published snapshots share it.
 	newer := *k.last
 	newer.Directories = slices.Clone(newer.Directories)
@@ -211,6 +218,7 @@ func (w *walk) run(path string) (err error) {
 	if err != nil {
 		return err
 	}
+
 	dir, err := safefile.OpenAt(root, path, noAtime(unix.RESOLVE_IN_ROOT))
 	unix.Close(root) // an O_PATH descriptor, so errors do not matter
 	if err != nil {
@@ -237,6 +245,7 @@ func (w *walk) directory(fd, depth int) error {
 	if depth == 0 {
 		return fmt.Errorf("there are more than %d levels of directories", maxDepth)
 	}
+
 	var st unix.Statx_t
 	if err := unix.Statx(fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_DONT_SYNC, unix.STATX_BASIC_STATS, &st); err != nil {
 		return err
@@ -244,6 +253,7 @@ func (w *walk) directory(fd, depth int) error {
 	if depth == maxDepth && w.claim != nil && !w.claim(directoryID{unix.Mkdev(st.Dev_major, st.Dev_minor), st.Ino}) {
 		return errShared
 	}
+
 	w.add(&st, 1)
 	for {
 		names, err := dir.Readdirnames(entriesPerBatch)
@@ -256,6 +266,7 @@ func (w *walk) directory(fd, depth int) error {
 				return err
 			}
 		}
+
 		if errors.Is(err, io.EOF) || errors.Is(err, unix.ENOENT) { // ENOENT: the directory was removed, for example by DROP DATABASE
 			return nil
 		}
@@ -273,6 +284,7 @@ func (w *walk) entry(dir int, name string, depth int) error {
 			return err
 		}
 	}
+
 	var st unix.Statx_t
 	err := unix.Statx(dir, name, unix.AT_SYMLINK_NOFOLLOW|unix.AT_NO_AUTOMOUNT|unix.AT_STATX_DONT_SYNC, unix.STATX_BASIC_STATS, &st)
 	if errors.Is(err, unix.ENOENT) {
@@ -285,6 +297,7 @@ func (w *walk) entry(dir int, name string, depth int) error {
 		w.add(&st, max(1, st.Nlink))
 		return nil
 	}
+
 	below, err := safefile.OpenAt(dir, name, noAtime(unix.RESOLVE_NO_XDEV|unix.RESOLVE_NO_SYMLINKS))
 	switch {
 	case errors.Is(err, unix.EXDEV), errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.ELOOP):
@@ -310,13 +323,15 @@ func (w *walk) pause() error {
 	if !w.watchdog.Stop() {
 		return fmt.Errorf("no answer within %v", scanTimeout)
 	}
+
 	err := w.wait(min(time.Minute, max(minPause, pauseFactor*time.Since(w.resumed))))
 	<-w.slot
 	for err == nil {
 		if !underIOPressure(w.pressure) {
 			select {
 			case w.slot <- struct{}{}:
-				w.resumed, w.names = time.Now(), 0
+				w.resumed = time.Now()
+				w.names = 0
 				w.watchdog.Reset(scanTimeout)
 				return nil
 			case <-time.After(time.Second):

@@ -106,7 +106,8 @@ func TestDirectoriesAreLookedThroughSlowlyAndByTurns(t *testing.T) {
 	require.NoError(t, os.Mkdir(filepath.Join(proc, "7/root/small"), 0o700))
 	synctest.Test(t, func(t *testing.T) {
 		s := ofDirectories(proc)
-		large, small := &state.Instance{ID: "a", MainPID: 7, DataDir: "/data"}, &state.Instance{ID: "b", MainPID: 7, DataDir: "/small"}
+		large := &state.Instance{ID: "a", MainPID: 7, DataDir: "/data"}
+		small := &state.Instance{ID: "b", MainPID: 7, DataDir: "/small"}
 		begin(s, nil, large, small)
 		require.Nil(t, taken(s, small, nil))
 		time.Sleep(minPause)
@@ -133,7 +134,8 @@ func TestDirectoriesAreLookedThroughSlowlyAndByTurns(t *testing.T) {
 func TestAWalkGoesOnWhenADatabaseIsDropped(t *testing.T) {
 	proc, database := server(t, entriesPerBatch+50)
 	synctest.Test(t, func(t *testing.T) {
-		s, in := ofDirectories(proc), &state.Instance{ID: "a", MainPID: 7, DataDir: "/"}
+		s := ofDirectories(proc)
+		in := &state.Instance{ID: "a", MainPID: 7, DataDir: "/"}
 		begin(s, nil, in)
 		require.NoError(t, os.RemoveAll(database)) // while the walk rests in it
 		time.Sleep(3 * minPause)
@@ -143,9 +145,11 @@ func TestAWalkGoesOnWhenADatabaseIsDropped(t *testing.T) {
 
 func TestAWalkEndsWithItsServer(t *testing.T) {
 	proc, _ := server(t, 1050)
-	root, elsewhere := filepath.Join(proc, "7/root"), filepath.Join(proc, "elsewhere")
+	root := filepath.Join(proc, "7/root")
+	elsewhere := filepath.Join(proc, "elsewhere")
 	synctest.Test(t, func(t *testing.T) {
-		s, in := ofDirectories(proc), &state.Instance{ID: "a", MainPID: 7, DataDir: "/data"}
+		s := ofDirectories(proc)
+		in := &state.Instance{ID: "a", MainPID: 7, DataDir: "/data"}
 		s.Latest(in, nil)
 		synctest.Wait()
 		require.Empty(t, s.scanSlot, "a server that starts is left alone")
@@ -172,7 +176,9 @@ func TestAWalkWaitsWhileTheInstanceSuffers(t *testing.T) {
 	}
 	pressure("40.00", "15.00")
 	synctest.Test(t, func(t *testing.T) {
-		s, in, dirs := ofDirectories(proc), &state.Instance{ID: "a", MainPID: 7, DataDir: "/data"}, Dirs{"": group}
+		s := ofDirectories(proc)
+		in := &state.Instance{ID: "a", MainPID: 7, DataDir: "/data"}
+		dirs := Dirs{"": group}
 		begin(s, dirs, in)
 		time.Sleep(time.Minute)
 		require.Nil(t, taken(s, in, dirs))
@@ -196,6 +202,7 @@ func TestAWalkThatHangsLosesItsTurn(t *testing.T) {
 		for range 2 {
 			s.withScanSlot(func(*time.Timer) { require.Equal(t, scanTimeout, time.Since(began)) })
 		}
+
 		time.Sleep(scanTimeout)
 		synctest.Wait()
 		require.ErrorContains(t, err, "no answer")
@@ -207,7 +214,8 @@ func TestASharedDirectoryIsScannedOnce(t *testing.T) {
 	proc, data := server(t, 150)
 	synctest.Test(t, func(t *testing.T) {
 		s := ofDirectories(proc)
-		a, b := &state.Instance{ID: "a", MainPID: 7, DataDir: "/data"}, &state.Instance{ID: "b", MainPID: 7, DataDir: "/data"}
+		a := &state.Instance{ID: "a", MainPID: 7, DataDir: "/data"}
+		b := &state.Instance{ID: "b", MainPID: 7, DataDir: "/data"}
 		for range 3 {
 			begin(s, nil, a, b)
 			time.Sleep(time.Second)

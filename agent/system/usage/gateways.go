@@ -46,17 +46,21 @@ func (t *GatewayTracker) Report(procRoot string, next *state.Snapshot, now time.
 		}
 		gateways = append(gateways, *in)
 	}
+
 	if len(gateways) == 0 {
-		t.latest, t.err = nil, nil
+		t.latest = nil
+		t.err = nil
 	} else if !t.busy && !now.Before(t.due) {
-		t.busy, t.due = true, now.Add(gatewayInterval)
+		t.busy = true
+		t.due = now.Add(gatewayInterval)
 		go t.sample(procRoot, next.NodeName, gateways, t.latest)
 	}
 	return t.err
 }
 
 func (t *GatewayTracker) sample(procRoot, node string, gateways []state.InstanceStatus, before map[string]gatewaySample) {
-	samples, began := map[string]gatewaySample{}, time.Now()
+	samples := map[string]gatewaySample{}
+	began := time.Now()
 	var errs []error
 	for i := range gateways {
 		in := &gateways[i]
@@ -66,9 +70,12 @@ func (t *GatewayTracker) sample(procRoot, node string, gateways []state.Instance
 			samples[in.ID] = sockets.sample(node, in, time.Since(began), before[in.ID])
 		}
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.busy, t.latest, t.err = false, samples, errors.Join(errs...)
+	t.busy = false
+	t.latest = samples
+	t.err = errors.Join(errs...)
 	t.due = t.due.Add(20 * time.Since(began)) // limits the cost of large gateways to 5% of a CPU
 }
 

@@ -12,12 +12,14 @@ import (
 )
 
 func between(local, remote string, inode uint32) socket {
-	l, r := netip.MustParseAddrPort(local), netip.MustParseAddrPort(remote)
+	l := netip.MustParseAddrPort(local)
+	r := netip.MustParseAddrPort(remote)
 	return socket{local: l.Addr(), port: l.Port(), client: r, inode: inode, cookie: uint64(r.Port())}
 }
 
 func TestGatewayLinks(t *testing.T) {
-	here, there := scope{"a", 1}, scope{"b", 1}
+	here := scope{"a", 1}
+	there := scope{"b", 1}
 	backends := gatewaySockets{own: map[uint32]bool{1: true}, tcp: []socket{
 		between("10.0.0.1:40001", "10.96.0.1:5432", 1), between("10.0.0.1:40002", "10.0.0.2:5432", 1),
 		between("127.0.0.1:40003", "127.0.0.1:5432", 1), between("10.0.0.1:40002", "10.0.0.4:5432", 2),
@@ -55,7 +57,8 @@ func TestGatewayQueues(t *testing.T) {
 	require.Equal(t, []int{1, 4, 0}, []int{first.Connections(), first.Waiting, first.Unaccepted})
 	require.Equal(t, 1, g.sample("a", in, 0, first).Unaccepted)
 
-	in.Engine, in.Statements.IdleTransactions = state.PgBouncer, 1
+	in.Engine = state.PgBouncer
+	in.Statements.IdleTransactions = 1
 	require.Equal(t, 5, g.sample("a", in, 0, first).Waiting, "an idle transaction holds the only connection")
 }
 

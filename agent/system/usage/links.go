@@ -90,7 +90,8 @@ func listGatewaySockets(procRoot string, in *state.Instance) (g gatewaySockets, 
 
 // socketInodes omits the sockets of other programs in the instance, such as a supervisor or a health check.
 func socketInodes(procRoot string, in *state.Instance) (map[uint32]bool, error) {
-	own, left := map[uint32]bool{}, maxGatewayDescriptors
+	own := map[uint32]bool{}
+	left := maxGatewayDescriptors
 	executable := func(pid int) string {
 		link, _ := os.Readlink(procRoot + "/" + strconv.Itoa(pid) + "/exe") // empty after an exit
 		return link
@@ -140,6 +141,7 @@ func (g gatewaySockets) backends(s scope, ports []uint16) (all []state.Backend) 
 	for _, c := range g.tcp {
 		uses[c.localEnd()]++
 	}
+
 	for _, c := range g.tcp {
 		if !g.isBackend(c, ports) {
 			continue
@@ -149,6 +151,7 @@ func (g gatewaySockets) backends(s scope, ports []uint16) (all []state.Backend) 
 			b.Endpoints = append(b.Endpoints, s.endpoint(c.localEnd()))
 		}
 	}
+
 	for _, c := range g.unix {
 		if c.Name == nil || c.Peer == nil || !g.own[*c.Peer] {
 			continue
@@ -159,6 +162,7 @@ func (g gatewaySockets) backends(s scope, ports []uint16) (all []state.Backend) 
 			add(name, s.hash(base))
 		}
 	}
+
 	for _, address := range slices.Sorted(maps.Keys(found)) {
 		all = append(all, *found[address])
 	}

@@ -32,12 +32,14 @@ func (r *Reader) Machine() (*state.Machine, error) {
 		read func(*state.Machine) error
 	}{
 		{"stat", r.cpus}, {"loadavg", r.load}, {"meminfo", r.memory}, {"vmstat", r.vmstat},
-		{"diskstats", r.diskstats}, {"softnet_stat", r.softnet}, {"nf_conntrack", r.conntrack}, {"netstat", r.hostNetwork}, {"adjtimex", clock},
+		{"diskstats", r.diskstats}, {"softnet_stat", r.softnet}, {"nf_conntrack", r.conntrack}, {"netstat", r.hostNetwork},
+		{"adjtimex", clock},
 	} {
 		if err := part.read(m); err != nil {
 			errs = append(errs, fmt.Errorf("read %s: %w", part.name, err))
 		}
 	}
+
 	var err error
 	m.Pressure, err = readPressure(filepath.Join(r.root, "pressure")+"/", "")
 	return m, errors.Join(append(errs, err)...)
@@ -48,12 +50,15 @@ func (r *Reader) cpus(m *state.Machine) error {
 	if err != nil {
 		return err
 	}
+
 	m.ContextSwitches = s.ContextSwitches
-	m.Running, m.Blocked = int(s.ProcessesRunning), int(s.ProcessesBlocked)
+	m.Running = int(s.ProcessesRunning)
+	m.Blocked = int(s.ProcessesBlocked)
 	m.BootTime = time.Unix(int64(s.BootTime), 0)
 	for cpu, c := range s.CPU {
 		m.CPUs = append(m.CPUs, state.CPUModes{CPU: int(cpu), Modes: r.monotonic(int(cpu), modes(c))})
 	}
+
 	slices.SortFunc(m.CPUs, func(a, b state.CPUModes) int { return a.CPU - b.CPU })
 	return nil
 }
@@ -98,6 +103,7 @@ func (r *Reader) memory(m *state.Machine) error {
 	if err != nil {
 		return err
 	}
+
 	m.Memory = map[string]int64{}
 	for name, bytes := range map[string]*uint64{
 		"MemTotal": i.MemTotalBytes, "MemFree": i.MemFreeBytes, "MemAvailable": i.MemAvailableBytes,
@@ -129,6 +135,7 @@ func (r *Reader) diskstats(m *state.Machine) error {
 	if err != nil {
 		return err
 	}
+
 	clear(r.devices)
 	for _, d := range all {
 		r.devices[fmt.Sprintf("%d:%d", d.MajorNumber, d.MinorNumber)] = d.DeviceName
@@ -156,6 +163,7 @@ func (r *Reader) softnet(m *state.Machine) error {
 	if err != nil {
 		return err
 	}
+
 	for i, s := range all {
 		// Before Linux 5.10, the file has no CPU index, so use the line number.
 		cpu := i
@@ -177,10 +185,12 @@ func (r *Reader) conntrack(m *state.Machine) error {
 	if err != nil {
 		return err
 	}
+
 	limit, err := readNumber(filepath.Join(at, "nf_conntrack_max"))
 	if err != nil {
 		return err
 	}
+
 	m.Conntrack = &state.Conntrack{Entries: entries, Limit: limit}
 	return nil
 }
@@ -199,10 +209,12 @@ func clock(m *state.Machine) error {
 	if err != nil {
 		return err
 	}
+
 	unit := time.Microsecond
 	if t.Status&unix.STA_NANO != 0 {
 		unit = time.Nanosecond
 	}
+
 	m.Clock = &state.Clock{
 		Offset:       time.Duration(t.Offset) * unit,
 		MaxError:     time.Duration(t.Maxerror) * time.Microsecond,

@@ -23,6 +23,7 @@ func (r *Reader) network(pid int) (*state.NetworkUsage, error) {
 	if ended(err) {
 		return nil, nil
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("read network of process %d: %w", pid, err)
 	}
@@ -36,16 +37,19 @@ func readColumns(file, prefix string, into map[string]*int64) error {
 	if err != nil {
 		return err
 	}
+
 	var rows [][]byte
 	for line := range bytes.Lines(data) {
 		if bytes.HasPrefix(line, []byte(prefix)) {
 			rows = append(rows, bytes.TrimSpace(line))
 		}
 	}
+
 	space := []byte(" ")
 	if len(rows) != 2 || bytes.Count(rows[0], space) != bytes.Count(rows[1], space) {
 		return fmt.Errorf("%s has no table %q", file, prefix)
 	}
+
 	for name := range bytes.SplitSeq(rows[0], space) {
 		var text []byte
 		text, rows[1], _ = bytes.Cut(rows[1], space)

@@ -114,8 +114,10 @@ func (t *PeerTracker) surveyed(id string, at time.Time, record func(*tracked)) {
 
 // observe compares the sockets with the previous poll. Loopback connections do not cross the network.
 func (k *tracked) observe(sockets []socket, now time.Time) {
-	previous, since := k.sockets, k.polled
-	k.sockets, k.polled = make(map[uint64]socketCounters, len(previous)), now
+	previous := k.sockets
+	since := k.polled
+	k.sockets = make(map[uint64]socketCounters, len(previous))
+	k.polled = now
 	var peers []state.Peer
 	index := map[netip.Addr]int{}
 	for _, s := range sockets {
@@ -123,11 +125,16 @@ func (k *tracked) observe(sockets []socket, now time.Time) {
 		if address.IsLoopback() {
 			continue
 		}
+
 		i, ok := index[address]
 		if !ok {
-			i, index[address], peers = len(peers), len(peers), append(peers, state.Peer{Address: address})
+			i = len(peers)
+			index[address] = len(peers)
+			peers = append(peers, state.Peer{Address: address})
 		}
-		old, counters := previous[s.cookie], socketCounters{s.roundTrip, s.delivered, s.retransmitted}
+
+		old := previous[s.cookie]
+		counters := socketCounters{s.roundTrip, s.delivered, s.retransmitted}
 		k.sockets[s.cookie] = counters
 		p := &peers[i]
 		p.Connections++
@@ -137,6 +144,7 @@ func (k *tracked) observe(sockets []socket, now time.Time) {
 			p.Samples++
 		}
 	}
+
 	k.idle = make([]state.Peer, len(peers))
 	for i, p := range peers {
 		k.idle[i] = state.Peer{Address: p.Address, Connections: p.Connections}

@@ -13,15 +13,20 @@ import (
 )
 
 func TestRoundTripIgnoresIdleSocketsAndSmoothing(t *testing.T) {
-	client, now := netip.MustParseAddrPort("10.0.0.7:40000"), time.Now()
+	client := netip.MustParseAddrPort("10.0.0.7:40000")
+	now := time.Now()
 	var k tracked
 	poll := func(s socket) state.PeerTraffic {
-		s.cookie, s.client, k.pending, now = 1, client, state.PeerTraffic{}, now.Add(time.Second)
+		s.cookie = 1
+		s.client = client
+		k.pending = state.PeerTraffic{}
+		now = now.Add(time.Second)
 		k.observe([]socket{s, {cookie: 2, client: netip.MustParseAddrPort("127.0.0.1:40000")}}, now)
 		return k.pending
 	}
 	require.Zero(t, poll(socket{roundTrip: 8 * time.Millisecond, delivered: 10, retransmitted: 5}), "the first poll covers no interval")
-	require.Equal(t, state.PeerTraffic{Polled: time.Second, Peers: []state.Peer{{Address: client.Addr(), Connections: 1, Retransmissions: 2}}},
+	require.Equal(t,
+		state.PeerTraffic{Polled: time.Second, Peers: []state.Peer{{Address: client.Addr(), Connections: 1, Retransmissions: 2}}},
 		poll(socket{roundTrip: 8 * time.Millisecond, delivered: 10, retransmitted: 7}), "an idle socket has no sample")
 	// One acknowledgement after 520 ms moves the smoothed value to 72 ms, and one after 8 ms back to 64 ms.
 	require.Equal(t, 520*time.Millisecond, poll(socket{roundTrip: 72 * time.Millisecond, delivered: 11}).Peers[0].RoundTrip())
@@ -50,6 +55,7 @@ func TestSocketsArePolledOnlyForFaultsAndWatchers(t *testing.T) {
 		_, err := s.connections(&in.Instance, &surveyed{})
 		require.NoError(t, err)
 	}
+
 	require.Equal(t, surveyEvery, polled(), "surveys provide the baseline")
 	require.Zero(t, polled())
 	require.Zero(t, polled(state.Fault{Instance: "other", Phase: state.FaultActive}))

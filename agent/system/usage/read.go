@@ -32,10 +32,12 @@ func lines(data []byte, visit func(fields [][]byte) error) error {
 	for len(data) > 0 {
 		line := data
 		if i := bytes.IndexByte(data, '\n'); i >= 0 {
-			line, data = data[:i], data[i+1:]
+			line = data[:i]
+			data = data[i+1:]
 		} else {
 			data = nil
 		}
+
 		fields = fields[:0]
 		for field := range bytes.FieldsSeq(line) {
 			fields = append(fields, field)
@@ -104,10 +106,12 @@ func readNumber(name string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	data = bytes.TrimSpace(data)
 	if string(data) == "max" {
 		return 0, nil
 	}
+
 	n, err := number(data)
 	if err != nil {
 		return 0, fmt.Errorf("read %s: %w", name, err)
@@ -130,10 +134,12 @@ func parseStall(data []byte) (state.Stall, error) {
 			if !ok {
 				continue
 			}
+
 			n, err := number(value)
 			if err != nil {
 				return err
 			}
+
 			switch string(f[0]) {
 			case "some":
 				s.Some = microseconds(n)

@@ -48,10 +48,12 @@ func New(procRoot, sysRoot string) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open procfs: %w", err)
 	}
+
 	disks, err := blockdevice.NewFS(procRoot, sysRoot)
 	if err != nil {
 		return nil, fmt.Errorf("open sysfs: %w", err)
 	}
+
 	return &Reader{
 		root: procRoot, proc: proc, disks: disks, share: statesPerRead, delays: delaysPerRead,
 		devices: map[string]string{}, tasks: map[string]*tasks{}, times: map[int]map[string]time.Duration{},
@@ -64,6 +66,7 @@ func (r *Reader) Begin(instances []state.Instance) {
 	for i := range instances {
 		here[instances[i].ID] = true
 	}
+
 	var threads []int
 	for id, t := range r.tasks {
 		if here[id] {
@@ -72,7 +75,9 @@ func (r *Reader) Begin(instances []state.Instance) {
 			delete(r.tasks, id)
 		}
 	}
-	r.share, r.delays = max(1, statesPerRead/max(1, len(instances))), fairShare(delaysPerRead, threads)
+
+	r.share = max(1, statesPerRead/max(1, len(instances)))
+	r.delays = fairShare(delaysPerRead, threads)
 }
 
 // fairShare returns the most that one demand can have of a budget. Demands below an equal share are always met in full.
@@ -109,6 +114,7 @@ func (r *Reader) WithoutTasks(in *state.Instance, dirs Dirs) (*state.Usage, erro
 	default:
 		u.Group, err = r.group2(dirs[""])
 	}
+
 	errs = append(errs, err)
 	if !in.HostNetwork && in.MainPID > 0 {
 		u.Network, err = r.network(in.MainPID)

@@ -176,10 +176,12 @@ func TestThreadsAreLookedAtInTurn(t *testing.T) {
 	for i := range others {
 		others[i].ID = strconv.Itoa(i)
 	}
+
 	r.Begin(append(others, in)) // two looks each
 	for id := 1; id <= 5; id++ {
 		f.set(id, 10, "S")
 	}
+
 	f.list(5, 4, 3, 2, 1)
 	read := func() int {
 		u, err := r.Instance(&in, Dirs{"": f.root})
@@ -189,20 +191,27 @@ func TestThreadsAreLookedAtInTurn(t *testing.T) {
 	for range 3 {
 		require.Zero(t, read(), "each is looked at for the first time")
 	}
+
 	for id := 1; id <= 5; id++ {
 		f.set(id, 10, "D")
 	}
+
 	// The third look was at 5 and again at 1, so it goes on with 2.
 	for _, want := range []int{2, 4, 5, 5} {
 		require.Equal(t, want, read())
 	}
+
 	r.Begin(nil)
 	require.Empty(t, r.tasks)
 }
 
 // A pool keeps most of a server's threads idle. A steady wait of the busy ones must give a steady rate.
 func TestSteadyRunDelayOnAFullNode(t *testing.T) {
-	const threads, busy, wait = 100, 6, 100 * time.Millisecond
+	const (
+		threads = 100
+		busy    = 6
+		wait    = 100 * time.Millisecond
+	)
 	for name, otherThreads := range map[string]int{"every read": 10_000, "every third read": 40_000} {
 		t.Run(name, func(t *testing.T) {
 			f := fakeThreads{t, t.TempDir()}
@@ -212,15 +221,18 @@ func TestSteadyRunDelayOnAFullNode(t *testing.T) {
 			for i := range node {
 				node[i] = state.Instance{ID: strconv.Itoa(i), Cgroup: state.Cgroup{Version: 2}, HostNetwork: true}
 			}
+
 			r.tasks["1"] = &tasks{threads: map[int]*thread{}}
 			for id := range otherThreads {
 				r.tasks["1"].threads[id] = nil
 			}
+
 			var ids []int
 			for id := 1; id <= threads; id++ {
 				f.set(id, time.Hour, "S")
 				ids = append(ids, id)
 			}
+
 			f.list(ids...)
 			var total time.Duration
 			var increases []time.Duration
@@ -231,7 +243,8 @@ func TestSteadyRunDelayOnAFullNode(t *testing.T) {
 				r.Begin(node)
 				u, err := r.Instance(&node[0], Dirs{"": f.root})
 				require.NoError(t, err)
-				increases, total = append(increases, u.Tasks.RunDelay-total), u.Tasks.RunDelay
+				increases = append(increases, u.Tasks.RunDelay-total)
+				total = u.Tasks.RunDelay
 			}
 			require.Equal(t, []time.Duration{0, busy * wait}, slices.Compact(increases), "baselines, then the true rate")
 		})
@@ -243,6 +256,7 @@ func TestMachine(t *testing.T) {
 	if err != nil {
 		require.ErrorContains(t, err, "adjtimex")
 	}
+
 	require.Len(t, m.CPUs, 2)
 	require.Equal(t, 6*time.Second, m.CPUs[0].Modes["user"])
 	require.Equal(t, 25*time.Second, m.CPUs[0].Modes["idle"])
@@ -257,7 +271,14 @@ func TestMachine(t *testing.T) {
 		Flushes: 5, FlushTime: 500 * time.Millisecond, FlushesKnown: true}}, m.Disks)
 	require.Equal(t, []state.Backlog{{CPU: 0, Dropped: 1, Squeezed: 2}, {CPU: 1, Dropped: 3, Squeezed: 4}}, m.Backlogs)
 	require.Equal(t, &state.Conntrack{Entries: 100, Limit: 65536}, m.Conntrack)
-	require.Equal(t, &state.NetworkUsage{SentSegments: 90, RetransmittedSegments: 5, SentResets: 3, ReceivedResets: 2, ListenOverflows: 1, ListenDrops: 4}, m.Network)
+	require.Equal(t, &state.NetworkUsage{
+		SentSegments:          90,
+		RetransmittedSegments: 5,
+		SentResets:            3,
+		ReceivedResets:        2,
+		ListenOverflows:       1,
+		ListenDrops:           4,
+	}, m.Network)
 }
 
 func TestMachineOfThisHost(t *testing.T) {
@@ -279,12 +300,14 @@ func FuzzParsers(f *testing.F) {
 	} {
 		f.Add([]byte(s))
 	}
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		_ = parseFlat(data, func(_ []byte, n int64) { require.GreaterOrEqual(t, n, int64(0)) })
 		if s, err := parseStall(data); err == nil {
 			require.GreaterOrEqual(t, s.Some, time.Duration(0))
 			require.GreaterOrEqual(t, s.Full, time.Duration(0))
 		}
+
 		_, _ = parseIOStat(data, func(n string) string { return n })
 		disks := map[string]*state.DiskUsage{}
 		var order []state.DiskUsage
@@ -311,15 +334,18 @@ func BenchmarkFiftyInstances(b *testing.B) {
 	for _, n := range names {
 		list += n.Name() + "\n"
 	}
+
 	var all []state.Instance
 	var dirs []Dirs
 	for i := range 50 {
 		dir := b.TempDir()
 		require.NoError(b, os.CopyFS(dir, os.DirFS("testdata/v2/db")))
 		require.NoError(b, os.WriteFile(filepath.Join(dir, "cgroup.threads"), []byte(list), 0o600))
-		all = append(all, state.Instance{ID: strconv.Itoa(i), Cgroup: state.Cgroup{Version: 2}, MainPID: os.Getpid(), PIDs: []int{os.Getpid()}})
+		all = append(all,
+			state.Instance{ID: strconv.Itoa(i), Cgroup: state.Cgroup{Version: 2}, MainPID: os.Getpid(), PIDs: []int{os.Getpid()}})
 		dirs = append(dirs, Dirs{"": dir})
 	}
+
 	b.ReportAllocs()
 	before := cpuTime(b)
 	for b.Loop() {
@@ -341,7 +367,8 @@ func cpuTime(b *testing.B) time.Duration {
 }
 
 func TestDevicesWithoutANumberOrALineOfTheirOwn(t *testing.T) {
-	disks, err := parseIOStat([]byte("(unknown) rbytes=9 wbytes=9\n7:7 7:6 8:0 rbytes=1 wbytes=2\n7:5 (unknown) rbytes=9\n"), func(number string) string { return number })
+	disks, err := parseIOStat([]byte("(unknown) rbytes=9 wbytes=9\n7:7 7:6 8:0 rbytes=1 wbytes=2\n7:5 (unknown) rbytes=9\n"),
+		func(number string) string { return number })
 	require.NoError(t, err)
 	require.Equal(t, []state.DiskUsage{{Device: "8:0", ReadBytes: 1, WriteBytes: 2}}, disks)
 	var order []state.DiskUsage

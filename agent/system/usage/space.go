@@ -29,7 +29,8 @@ type directorySpec struct {
 // directories returns an engine's default data and log directories. They can be symbolic links.
 // Locations that are set in the server's configuration are not detected.
 func directories(e state.Engine) []directorySpec {
-	data, log := directorySpec{"data", []string{"."}}, directorySpec{"log", e.LogFolders()}
+	data := directorySpec{"data", []string{"."}}
+	log := directorySpec{"log", e.LogFolders()}
 	if len(log.candidates) == 0 {
 		return []directorySpec{data}
 	}
@@ -95,6 +96,7 @@ func readSpecs(procRoot string, in *state.Instance, wants []directorySpec, missi
 	if in.MainPID == 0 || len(wants) == 0 {
 		return nil, nil
 	}
+
 	root, err := unix.Open(procRoot+"/"+strconv.Itoa(in.MainPID)+"/root", unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if ended(err) {
 		return nil, nil
@@ -151,6 +153,7 @@ func (a *backgroundReader) read(in *state.Instance, read func(*state.Instance) (
 				s.found, s.err = read(&in)
 			}(a.pending, *in)
 		}
+
 		select {
 		case s := <-a.pending:
 			a.pending = nil
@@ -233,6 +236,7 @@ func isStandby(procRoot string, in *state.Instance) bool {
 	if in.Engine.Wire() != state.WirePostgreSQL || in.DataDir == "" {
 		return false
 	}
+
 	root, err := unix.Open(procRoot+"/"+strconv.Itoa(in.MainPID)+"/root", unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return false // readDirectories reports it
@@ -285,8 +289,10 @@ func readDescriptors(procRoot string, pids []int) (descriptors, error) {
 		found.open += n
 		left -= n
 		if n > found.maxOpen {
-			found.maxOpen, found.maxOpenPID = n, pid
+			found.maxOpen = n
+			found.maxOpenPID = pid
 		}
+
 		if err != nil && !ended(err) {
 			found.complete = false
 			return found, fmt.Errorf("list descriptors of process %d: %w", pid, err)
@@ -308,10 +314,12 @@ func deletedBytes(link string, seen map[[2]uint64]bool) int64 {
 	if err != nil || st.Mode&unix.S_IFMT != unix.S_IFREG || st.Nlink != 0 {
 		return 0
 	}
+
 	file := [2]uint64{unix.Mkdev(st.Dev_major, st.Dev_minor), st.Ino}
 	if seen[file] {
 		return 0
 	}
+
 	seen[file] = true
 	// Shared memory also appears as a deleted file, but uses no disk space.
 	var fs unix.Statfs_t

@@ -82,7 +82,13 @@ func WithClock(now func() time.Time) Option { return func(s *Surveyor) { s.now =
 
 // NewSurveyor returns a Surveyor for the given procfs mount point.
 func NewSurveyor(procRoot string, opts ...Option) *Surveyor {
-	s := &Surveyor{root: procRoot, now: time.Now, scanSlot: make(chan struct{}, 1), surveySlots: make(chan struct{}, maxConcurrentSurveys), kept: map[string]*surveyed{}}
+	s := &Surveyor{
+		root:        procRoot,
+		now:         time.Now,
+		scanSlot:    make(chan struct{}, 1),
+		surveySlots: make(chan struct{}, maxConcurrentSurveys),
+		kept:        map[string]*surveyed{},
+	}
 	s.collect = s.survey
 	for _, o := range opts {
 		o(s)
@@ -101,7 +107,8 @@ func (s *Surveyor) Begin(instances []state.Instance) {
 			continue
 		}
 		if k.busy {
-			k.last, k.gone = nil, true
+			k.last = nil
+			k.gone = true
 		} else {
 			delete(s.kept, id)
 		}
@@ -118,11 +125,14 @@ func (s *Surveyor) Latest(in *state.Instance, dirs Dirs) *state.Survey {
 		k = &surveyed{volumes: &volumeReads{}}
 		s.kept[in.ID] = k
 	}
+
 	now := s.now()
 	if k.busy || !k.began.IsZero() && now.Sub(k.began) < surveyEvery {
 		return k.last
 	}
-	k.busy, k.began = true, now
+
+	k.busy = true
+	k.began = now
 	target := *in
 	go func() {
 		leave := s.acquireSlot()
@@ -135,8 +145,10 @@ func (s *Surveyor) Latest(in *state.Instance, dirs Dirs) *state.Survey {
 			*k = surveyed{total: k.total, background: k.background, volumes: &volumeReads{}}
 			return
 		}
+
 		s.addContents(&target, dirs, k, done)
-		k.last, k.busy = done, false
+		k.last = done
+		k.busy = false
 	}()
 	return k.last
 }
@@ -167,9 +179,12 @@ func (s *Surveyor) acquireSlot() (leave func()) {
 func (s *Surveyor) survey(in *state.Instance, k *surveyed) *state.Survey {
 	out, pause := s.previous(k)
 	if k.pid != in.MainPID {
-		k.pid, k.descriptorsRead, k.connectionsRead = in.MainPID, time.Time{}, time.Time{}
+		k.pid = in.MainPID
+		k.descriptorsRead = time.Time{}
+		k.connectionsRead = time.Time{}
 		k.list = connectionList{}
 	}
+
 	errs := []error{s.readVolumes(in, k, out)} // first, because the descriptors can also wait for a hung volume
 	refresh := func(read *time.Time, maxAge time.Duration, list func() error) {
 		if pause > surveyEvery && s.now().Sub(*read) < min(pause, maxAge) {
@@ -177,20 +192,24 @@ func (s *Surveyor) survey(in *state.Instance, k *surveyed) *state.Survey {
 		}
 		*read = s.now()
 		if err := list(); err != nil {
-			*read, errs = time.Time{}, append(errs, err)
+			*read = time.Time{}
+			errs = append(errs, err)
 		}
 	}
 	if k.lossy || s.connectionsPause() <= surveyEvery {
 		k.connectionsRead = time.Time{}
 	}
+
 	refresh(&k.connectionsRead, maxConnectionsAge, func() (err error) { out.Connections, err = s.connections(in, k); return err })
 	if k.idle {
 		pause *= idleFactor
 	}
+
 	refresh(&k.descriptorsRead, maxDescriptorsAge, func() error { return s.descriptors(in, out) })
 	if err := errors.Join(errs...); err != nil {
 		out.Err = err.Error()
 	}
+
 	out.Time = s.now()
 	return out
 }
@@ -202,11 +221,13 @@ func (s *Surveyor) previous(k *surveyed) (last *state.Survey, pause time.Duratio
 	if k.last == nil {
 		return &state.Survey{}, 0
 	}
+
 	for _, other := range s.kept {
 		if other.last != nil {
 			pause += time.Duration(other.last.Descriptors) * timePerDescriptor
 		}
 	}
+
 	last = new(*k.last)
 	last.Err = ""
 	return last, pause
@@ -227,8 +248,11 @@ func (s *Surveyor) connectionsPause() (pause time.Duration) {
 // descriptors sets the fields of out that describe open files.
 func (s *Surveyor) descriptors(in *state.Instance, out *state.Survey) error {
 	found, err := readDescriptors(s.root, in.PIDs)
-	out.DeletedOpenBytes, out.Descriptors, out.Complete = found.deleted, found.open, found.complete
-	out.Fullest.Open, out.Fullest.Limit = found.maxOpen, 0
+	out.DeletedOpenBytes = found.deleted
+	out.Descriptors = found.open
+	out.Complete = found.complete
+	out.Fullest.Open = found.maxOpen
+	out.Fullest.Limit = 0
 	var limitErr error
 	if found.maxOpenPID != 0 {
 		out.Fullest.Limit, limitErr = s.descriptorLimit(found.maxOpenPID)
@@ -242,6 +266,7 @@ func (s *Surveyor) descriptorLimit(pid int) (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("open procfs: %w", err)
 	}
+
 	p, err := fs.Proc(pid)
 	if ended(err) {
 		return 0, nil
@@ -249,6 +274,7 @@ func (s *Surveyor) descriptorLimit(pid int) (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read limits: %w", err)
 	}
+
 	limits, err := p.Limits()
 	if ended(err) {
 		return 0, nil

@@ -80,7 +80,11 @@ func TestDirectoriesStayInsideTheInstance(t *testing.T) {
 	require.Len(t, found, 1, "a link out of the root ends inside it, where there is no such directory")
 
 	require.NoError(t, os.Mkdir(filepath.Join(root, "backup"), 0o700))
-	in.Declared = &state.Declared{Directories: [state.MaxDirectories]state.NamedPath{{Name: "backup", Path: "/backup"}, {Name: "log", Path: "/wal"}, {Name: "archive", Path: "/archive"}}}
+	in.Declared = &state.Declared{
+		Directories: [state.MaxDirectories]state.NamedPath{
+			{Name: "backup", Path: "/backup"}, {Name: "log", Path: "/wal"}, {Name: "archive", Path: "/archive"},
+		},
+	}
 	found, err = readDirectories(proc, in)
 	require.NoError(t, err)
 	require.Len(t, found, 1, "the log is where the policy says")
@@ -90,7 +94,8 @@ func TestDirectoriesStayInsideTheInstance(t *testing.T) {
 	require.Len(t, found, 2)
 	require.Equal(t, "/backup", found[0].Path)
 	require.Equal(t, "/wal", found[1].Path)
-	in.Declared, in.DataDir = nil, "/data"
+	in.Declared = nil
+	in.DataDir = "/data"
 
 	in.MainPID = 8
 	found, err = readDirectories(proc, in)
@@ -100,7 +105,9 @@ func TestDirectoriesStayInsideTheInstance(t *testing.T) {
 
 func TestHungDirectoryDoesNotBlock(t *testing.T) {
 	var a backgroundReader
-	in, asked, hangs := &state.Instance{MainPID: 7}, make(chan int, 8), make(chan struct{})
+	in := &state.Instance{MainPID: 7}
+	asked := make(chan int, 8)
+	hangs := make(chan struct{})
 	look := func(in *state.Instance) ([]state.Directory, error) {
 		asked <- in.MainPID
 		<-hangs
@@ -110,6 +117,7 @@ func TestHungDirectoryDoesNotBlock(t *testing.T) {
 		_, err := a.read(in, look)
 		require.ErrorContains(t, err, "does not respond")
 	}
+
 	require.Len(t, asked, 1, "one that hangs is not joined by others")
 	close(hangs)
 	in = &state.Instance{MainPID: 8}
@@ -162,10 +170,13 @@ func TestConnectionsOfAPort(t *testing.T) {
 
 func TestRetransmissionsAddUpOverSurveys(t *testing.T) {
 	k := &surveyed{volumes: &volumeReads{}}
-	require.Zero(t, k.summarise([]socket{{cookie: 1, retransmitted: 2}}).Retransmissions, "what was before the first survey is not of our time")
+	require.Zero(t, k.summarise([]socket{{cookie: 1, retransmitted: 2}}).Retransmissions,
+		"what was before the first survey is not of our time")
 	require.Equal(t, int64(4), k.summarise([]socket{{cookie: 1, retransmitted: 3}, {cookie: 2, retransmitted: 3}}).Retransmissions)
 	require.Equal(t, int64(6), k.summarise([]socket{{cookie: 1, retransmitted: 5}}).Retransmissions)
-	c := k.summarise([]socket{{cookie: 1, retransmitted: 5, roundTrip: 4, unacked: 1}, {cookie: 9, retransmitted: 1, roundTrip: 2, unacked: 2}})
+	c := k.summarise([]socket{
+		{cookie: 1, retransmitted: 5, roundTrip: 4, unacked: 1}, {cookie: 9, retransmitted: 1, roundTrip: 2, unacked: 2},
+	})
 	require.Equal(t, &state.Connections{Count: 2, MeanRoundTrip: 3, MaxRoundTrip: 4, Unacknowledged: 3, Retransmissions: 7}, c)
 }
 
@@ -216,12 +227,15 @@ func TestEachOfManyInstancesIsSurveyedAndFewAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSurveyor("testdata/proc")
 		hang := make(chan struct{})
-		surveys, atOnce, most := map[string]int{}, 0, 0
+		surveys := map[string]int{}
+		atOnce := 0
+		most := 0
 		s.collect = func(in *state.Instance, _ *surveyed) *state.Survey {
 			if len(in.ID) == 1 {
 				<-hang // ten of them
 				return &state.Survey{}
 			}
+
 			s.mu.Lock()
 			atOnce++
 			most = max(most, atOnce)
@@ -239,6 +253,7 @@ func TestEachOfManyInstancesIsSurveyedAndFewAtOnce(t *testing.T) {
 			}
 			time.Sleep(5 * time.Second)
 		}
+
 		close(hang)
 		synctest.Wait()
 		require.Len(t, surveys, 50)
@@ -269,6 +284,7 @@ func TestAnInstanceThatComesBackHasNoSecondSurvey(t *testing.T) {
 			s.Begin(nil)
 			time.Sleep(5 * time.Minute)
 		}
+
 		require.Equal(t, 1, surveys, "one that hangs, however often its instance comes back")
 		close(hang)
 		synctest.Wait()
@@ -283,7 +299,13 @@ func TestAnInstanceThatComesBackHasNoSecondSurvey(t *testing.T) {
 }
 
 func TestEnginesKeepTheirLogsWhereTheirRelativesDo(t *testing.T) {
-	same := map[state.Engine]state.Engine{state.OpenGauss: state.PostgreSQL, state.TDSQLPG: state.PostgreSQL, state.MariaDB: state.MySQL, state.Percona: state.MySQL, state.Valkey: state.Redis}
+	same := map[state.Engine]state.Engine{
+		state.OpenGauss: state.PostgreSQL,
+		state.TDSQLPG:   state.PostgreSQL,
+		state.MariaDB:   state.MySQL,
+		state.Percona:   state.MySQL,
+		state.Valkey:    state.Redis,
+	}
 	ownStorage := map[state.Engine]bool{state.TiDB: true, state.GoldenDB: true, state.TDSQL: true, state.FerretDB: true, state.TiKV: true}
 	for _, f := range state.Engines() {
 		found := directories(f.Engine)
@@ -330,6 +352,7 @@ func TestAServerWithAllPortsCostsOneDump(t *testing.T) {
 	for range 60_000 {
 		ports = append(ports, 1)
 	}
+
 	began := time.Now()
 	found, err := dumpPorts("/proc", &state.Instance{MainPID: os.Getpid()}, ports)
 	require.NoError(t, err)
@@ -342,7 +365,8 @@ func TestSurveyOfThisProcess(t *testing.T) {
 	dir, err := os.Getwd()
 	require.NoError(t, err)
 	s := NewSurveyor("/proc")
-	got := s.survey(&state.Instance{MainPID: os.Getpid(), PIDs: []int{os.Getpid()}, DataDir: dir, HostNetwork: true}, &surveyed{volumes: &volumeReads{}})
+	got := s.survey(&state.Instance{MainPID: os.Getpid(), PIDs: []int{os.Getpid()}, DataDir: dir, HostNetwork: true},
+		&surveyed{volumes: &volumeReads{}})
 	require.Empty(t, got.Err)
 	require.True(t, got.Complete)
 	require.Positive(t, got.Fullest.Open)
@@ -352,8 +376,11 @@ func TestSurveyOfThisProcess(t *testing.T) {
 
 func TestManyDescriptorsAreListedLessOften(t *testing.T) {
 	for neighbors, interval := range map[int]time.Duration{100: surveyEvery, 20_000: 105 * time.Second, 1e6: maxDescriptorsAge} {
-		proc, start := t.TempDir(), time.Now()
-		now, in, k := start, &state.Instance{PIDs: []int{7}}, &surveyed{volumes: &volumeReads{}}
+		proc := t.TempDir()
+		start := time.Now()
+		now := start
+		in := &state.Instance{PIDs: []int{7}}
+		k := &surveyed{volumes: &volumeReads{}}
 		s := NewSurveyor(proc, WithClock(func() time.Time { return now }))
 		s.kept["neighbor"] = &surveyed{volumes: &volumeReads{}, last: &state.Survey{Descriptors: neighbors}}
 		k.last = s.survey(in, k)

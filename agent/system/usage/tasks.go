@@ -50,10 +50,12 @@ func (r *Reader) readTasks(in *state.Instance, list string) (state.TaskUsage, er
 		t = &tasks{threads: map[int]*thread{}}
 		r.tasks[in.ID] = t
 	}
+
 	ids, err := r.threads(in, list)
 	if err != nil {
 		return use, err
 	}
+
 	t.round++
 	for _, id := range ids {
 		if t.threads[id] == nil {
@@ -61,13 +63,16 @@ func (r *Reader) readTasks(in *state.Instance, list string) (state.TaskUsage, er
 		}
 		t.threads[id].round = t.round
 	}
+
 	for id, th := range t.threads {
 		if th.round != t.round {
 			delete(t.threads, id)
 		}
 	}
+
 	err = errors.Join(r.sampleDelays(t), r.sampleStates(t, ids))
-	use.Threads, use.RunDelay = len(ids), t.runDelay
+	use.Threads = len(ids)
+	use.RunDelay = t.runDelay
 	for _, th := range t.threads {
 		if th.uninterruptible {
 			use.Uninterruptible++
@@ -92,6 +97,7 @@ func (r *Reader) sampleStates(t *tasks, ids []int) error {
 		if err != nil {
 			return fmt.Errorf("read state of thread %d: %w", id, err)
 		}
+
 		letter, err := parseState(data)
 		if err != nil {
 			return err
@@ -110,6 +116,7 @@ func (r *Reader) sampleDelays(t *tasks) error {
 		if (id+int(t.round))%stride != 0 {
 			continue
 		}
+
 		data, err := safefile.ReadKernelFile(r.root + "/" + strconv.Itoa(id) + "/schedstat")
 		if ended(err) {
 			continue
@@ -117,10 +124,12 @@ func (r *Reader) sampleDelays(t *tasks) error {
 		if err != nil {
 			return fmt.Errorf("read schedstat of thread %d: %w", id, err)
 		}
+
 		delay, err := parseSchedstat(data)
 		if err != nil {
 			return err
 		}
+
 		switch {
 		case th.old:
 		case delay >= th.runDelay:
@@ -128,7 +137,9 @@ func (r *Reader) sampleDelays(t *tasks) error {
 		default:
 			t.runDelay += time.Duration(delay)
 		}
-		th.runDelay, th.old = delay, false
+
+		th.runDelay = delay
+		th.old = false
 	}
 	return nil
 }
@@ -170,6 +181,7 @@ func (r *Reader) threads(in *state.Instance, list string) ([]int, error) {
 			return ids, err
 		}
 	}
+
 	var ids []int
 	for _, pid := range in.PIDs {
 		names, err := readNames(filepath.Join(r.root, strconv.Itoa(pid), "task"))
@@ -179,6 +191,7 @@ func (r *Reader) threads(in *state.Instance, list string) ([]int, error) {
 		if err != nil {
 			return nil, fmt.Errorf("list threads: %w", err)
 		}
+
 		for _, name := range names {
 			id, err := strconv.Atoi(name)
 			if err != nil {

@@ -34,6 +34,7 @@ func resolve(linked string, info *debug.BuildInfo) string {
 	if info == nil {
 		return base
 	}
+
 	var commit, suffix string
 	for _, s := range info.Settings {
 		switch {
@@ -43,6 +44,7 @@ func resolve(linked string, info *debug.BuildInfo) string {
 			suffix = "-dirty"
 		}
 	}
+
 	module := strings.TrimSuffix(info.Main.Version, "+dirty")
 	if m := pseudoVersion.FindStringSubmatch(module); m != nil {
 		commit = m[1]

@@ -17,10 +17,12 @@ func build(ctx context.Context, r release.Release, platformList string, out io.W
 	if err := r.Validate(); err != nil {
 		return err
 	}
+
 	platforms, err := release.ParsePlatforms(platformList)
 	if err != nil {
 		return err
 	}
+
 	work, err := os.MkdirTemp("", "mooring-dist-")
 	if err != nil {
 		return err
@@ -35,10 +37,12 @@ func build(ctx context.Context, r release.Release, platformList string, out io.W
 		}
 		builds = append(builds, b)
 	}
+
 	files, err := r.Write(builds)
 	if err != nil {
 		return err
 	}
+
 	for _, file := range files {
 		fmt.Fprintln(out, filepath.Join(r.Dir, file))
 	}

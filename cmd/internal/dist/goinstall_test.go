@@ -31,6 +31,7 @@ func copyWorkTree(t *testing.T, to string) {
 		case name == ".git" || !d.Type().IsRegular():
 			return nil
 		}
+
 		content, err := fs.ReadFile(tree, name)
 		if err != nil {
 			return err
@@ -40,13 +41,16 @@ func copyWorkTree(t *testing.T, to string) {
 }
 
 func TestGoInstallFromALocalGitURL(t *testing.T) {
-	repository, bin := t.TempDir(), t.TempDir()
+	repository := t.TempDir()
+	bin := t.TempDir()
 	env := os.Environ()
 	run := func(dir string, args ...string) string {
 		t.Helper()
 		var stderr strings.Builder
 		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-		cmd.Dir, cmd.Env, cmd.Stderr = dir, env, &stderr
+		cmd.Dir = dir
+		cmd.Env = env
+		cmd.Stderr = &stderr
 		out, err := cmd.Output()
 		require.NoError(t, err, "%s: %s", args, &stderr)
 		return strings.TrimSpace(string(out))

@@ -34,6 +34,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if len(args) == 0 || (args[0] != "build" && args[0] != "push") {
 		return errors.New("specify a command: build or push")
 	}
+
 	r := release.Release{Source: "."}
 	var platforms string
 	var registry release.Registry
@@ -49,6 +50,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		flags.StringVar(&registry.CAFile, "ca", "", "PEM file with the CA of the registry's certificate")
 		flags.BoolVar(&registry.PlainHTTP, "plain-http", false, "allow a registry without TLS")
 	}
+
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
 	}

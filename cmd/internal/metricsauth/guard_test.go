@@ -35,7 +35,8 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func newGuard(t *testing.T, files map[string][]byte) (*Guard, *apiServer) {
-	api, dir := &apiServer{}, t.TempDir()
+	api := &apiServer{}
+	dir := t.TempDir()
 	server := httptest.NewServer(api)
 	t.Cleanup(server.Close)
 	files["kubeconfig"] = fmt.Appendf(nil, "current-context: c\ncontexts: [{name: c, context: {cluster: c}}]\n"+
@@ -43,6 +44,7 @@ func newGuard(t *testing.T, files map[string][]byte) (*Guard, *apiServer) {
 	for name, data := range files {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), data, 0o600))
 	}
+
 	g, err := New(Options{TLSDir: dir, Kubeconfig: filepath.Join(dir, "kubeconfig")}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	g.reviewer.client = server.Client() // without a timeout

@@ -21,6 +21,7 @@ func (l listener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	// The first read decides, so that a silent client cannot block Accept.
 	return &conn{raw, sync.OnceValue(func() net.Conn {
 		c := bufferedConn{raw, bufio.NewReaderSize(raw, 16)}

@@ -71,7 +71,8 @@ func newReviewer(config *rest.Config) (*reviewer, error) {
 }
 
 func (r *reviewer) check(ctx context.Context, token, address string) verdict {
-	key, now := sha256.Sum256([]byte(token)), r.now()
+	key := sha256.Sum256([]byte(token))
+	now := r.now()
 	cached, _ := r.accepted.Get(key)
 	g, _ := cached.(grant)
 	known := now.Before(g.expires)
@@ -81,6 +82,7 @@ func (r *reviewer) check(ctx context.Context, token, address string) verdict {
 	case !known && !r.limiter(address).AllowN(now, 1):
 		return throttled
 	}
+
 	// A client must not be able to imitate an outage by closing its half of the connection.
 	v := r.review(context.WithoutCancel(ctx), token)
 	switch {
@@ -90,6 +92,7 @@ func (r *reviewer) check(ctx context.Context, token, address string) verdict {
 		r.accepted.Remove(key)
 		return v
 	}
+
 	r.accepted.Add(key, grant{now.Add(recheckAfter), g.expires})
 	return allowed
 }
@@ -109,6 +112,7 @@ func (r *reviewer) review(ctx context.Context, token string) verdict {
 	if err != nil {
 		return unchecked
 	}
+
 	request.Header.Set("Authorization", "Bearer "+token)
 	request.Header.Set("Content-Type", "application/json")
 	response, err := r.client.Do(request)

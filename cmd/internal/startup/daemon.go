@@ -28,10 +28,12 @@ func Run(cmd *cobra.Command, args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		return 0
 	}
+
 	fmt.Fprintf(stderr, "%s: %v\n", cmd.Name(), err)
 	if errors.As(err, new(failure)) {
 		return 1
 	}
+
 	fmt.Fprintf(stderr, "run `%s --help` for usage\n", cmd.Name())
 	return 2
 }

@@ -75,7 +75,9 @@ func (s *limiter) allow(message string, period time.Duration, now time.Time) (le
 		c = &count{}
 		s.all[message] = c
 	}
+
 	left = c.suppressed
-	c.at, c.suppressed = now, 0
+	c.at = now
+	c.suppressed = 0
 	return left, true
 }

@@ -21,6 +21,7 @@ func TestTheSameMessageIsSaidOnceInAPeriod(t *testing.T) {
 			log.WithGroup("x").Error("no lease", "attempt", i)
 			time.Sleep(time.Second)
 		}
+
 		log.Warn("no lease")
 		log.Error("another")
 		require.Equal(t, 3, strings.Count(b.String(), "\n"), b.String())

@@ -56,10 +56,12 @@ func Propose(pods []Pod, existing []*v1alpha1.DatabasePolicy, o Options) []Propo
 	for _, p := range existing {
 		taken[p.Name] = true
 	}
+
 	clusters, unrecognized := group(pods)
 	if !o.PerShard {
 		clusters = mergeShards(clusters, existing)
 	}
+
 	clusters = append(clusters, groupByLabels(unrecognized, pods)...)
 	var all []Proposal
 	for _, c := range clusters {
@@ -99,11 +101,13 @@ func (c *cluster) propose(pods []Pod, existing []*v1alpha1.DatabasePolicy, taken
 	if c.skipIfCovered(&p, existing) {
 		return p
 	}
+
 	selector, err := c.selector(pods)
 	if err != nil {
 		p.note("%v: write a policy for it", err)
 		return p
 	}
+
 	name := p.Name
 	if taken[name] {
 		name += "-" + string(c.engine)
@@ -112,14 +116,17 @@ func (c *cluster) propose(pods []Pod, existing []*v1alpha1.DatabasePolicy, taken
 		p.note("other policies are already named %q and %q: write a policy with another name", p.Name, name)
 		return p
 	}
+
 	policy := newPolicy(c.pods[0].Namespace, name, c.engine, o)
-	policy.Spec.Selector, policy.Spec.ShardLabel = *selector, c.shardLabel
+	policy.Spec.Selector = *selector
+	policy.Spec.ShardLabel = c.shardLabel
 	p.Name = name
 	c.configure(&p, &policy.Spec, o)
 	if err := manifest.Validate(policy); err != nil {
 		p.Notes = []string{fmt.Sprintf("its policy would be invalid (%v): write a policy for it", err)}
 		return p
 	}
+
 	p.Policy = policy
 	return p
 }
@@ -135,6 +142,7 @@ func (c *cluster) skipIfCovered(p *Proposal, existing []*v1alpha1.DatabasePolicy
 		}
 		policies = append(policies, names...)
 	}
+
 	slices.Sort(policies)
 	names := strings.Join(slices.Compact(policies), ", ")
 	switch {

@@ -82,6 +82,7 @@ func TestPoliciesForOperatorPods(t *testing.T) {
 			for i, set := range c.pods {
 				pods = append(pods, pod(t, "set-"+string(rune('0'+i)), set))
 			}
+
 			all := Propose(pods, nil, Options{})
 			require.Len(t, all, 1)
 			require.NotNil(t, all[0].Policy, all[0].Notes)
@@ -114,6 +115,7 @@ func TestEveryOperatorGetsSeparatePoliciesForTwoClusters(t *testing.T) {
 				}
 				pods = append(pods, p)
 			}
+
 			all := Propose(pods, nil, Options{ProbeSecret: "probe", TLSText: new(true)})
 			require.Len(t, all, 2, op.Name)
 			for i, p := range all {

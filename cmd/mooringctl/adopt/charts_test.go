@@ -25,6 +25,7 @@ func TestRolesOfReplicationCharts(t *testing.T) {
 		for i, component := range words[1:] {
 			pods = append(pods, pod(t, fmt.Sprint("db-", i), "@instance=db,@name="+words[0]+",@component="+component))
 		}
+
 		role := Propose(pods, nil, Options{})[0].Policy.Spec.Role
 		require.Equal(t, hasRoles, role != nil, release)
 		if hasRoles {
@@ -49,6 +50,7 @@ func TestShardedMongoDBGetsOnePolicyForItsShards(t *testing.T) {
 			}
 		}
 	}
+
 	require.Equal(t, map[string][]string{
 		"db": {"shard0-0", "arbiter0-0", "shard1-0"}, "db-configsvr": {"config-0"},
 	}, selected)

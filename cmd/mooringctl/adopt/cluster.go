@@ -87,10 +87,12 @@ func group(pods []Pod) (clusters []*cluster, unrecognized []Pod) {
 			}
 			continue
 		}
+
 		parts := []string{op.Name, string(engine)}
 		for _, label := range clusterLabels(op) {
 			parts = append(parts, pod.Labels[label])
 		}
+
 		key := strings.Join(parts, "\x00")
 		if byKey[key] == nil {
 			byKey[key] = &cluster{operator: op, engine: engine}
@@ -98,12 +100,15 @@ func group(pods []Pod) (clusters []*cluster, unrecognized []Pod) {
 		}
 		byKey[key].pods = append(byKey[key].pods, pod)
 	}
+
 	for _, c := range clusters {
 		c.adoptUnlabeled(clusters)
 	}
+
 	for _, c := range clusters {
 		c.excludeComponents()
 	}
+
 	clusters = slices.DeleteFunc(clusters, func(c *cluster) bool { return len(c.pods) == 0 })
 	slices.SortStableFunc(clusters, func(a, b *cluster) int {
 		return cmp.Or(cmp.Compare(a.name(), b.name()), cmp.Compare(a.engine, b.engine))
@@ -116,6 +121,7 @@ func (c *cluster) adoptUnlabeled(clusters []*cluster) {
 	if c.operator.RoleLabel == "" {
 		return
 	}
+
 	selector := c.labelSelector()
 	for _, other := range clusters {
 		if len(other.operator.ClusterLabels) > 0 || other.engine != c.engine {
@@ -143,11 +149,13 @@ func (c *cluster) excludeComponents() {
 		c.pods = slices.DeleteFunc(c.pods, func(pod Pod) bool { return Pod{Pod: pod.Pod}.serverless() })
 		return
 	}
+
 	for _, component := range slices.Sorted(maps.Keys(serving)) {
 		if !serving[component] && component != "" {
 			c.excluded = append(c.excluded, component)
 		}
 	}
+
 	c.pods = slices.DeleteFunc(c.pods, func(pod Pod) bool {
 		return slices.Contains(c.excluded, pod.Labels[componentLabel])
 	})
@@ -176,11 +184,13 @@ func (c *cluster) selector(pods []Pod) (*metav1.LabelSelector, error) {
 	if c.unknown != nil {
 		return c.unknownSelector(pods)
 	}
+
 	first := c.pods[0]
 	if ClusterName(first.Pod) == "" && slices.ContainsFunc(c.pods, func(p Pod) bool { return workload(p) != workload(first) }) {
 		return nil, errors.New("cannot determine which pods replicate one another, because they have several owners " +
 			"and no label " + strings.Join(clusterLabels(c.operator), " or "))
 	}
+
 	s := c.labelSelector()
 	if len(c.excluded) > 0 {
 		s.MatchExpressions = append(s.MatchExpressions, metav1.LabelSelectorRequirement{
@@ -227,6 +237,7 @@ func (c *cluster) labelSelector() *metav1.LabelSelector {
 			require(key, metav1.LabelSelectorOpDoesNotExist)
 		}
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(allowed)) {
 		switch values := allowed[key]; {
 		case slices.Contains(values, ""):
@@ -248,6 +259,7 @@ func (c *cluster) serverLabels() map[string][]string {
 	if len(c.operator.ClusterLabels) == 0 {
 		servers = []operators.Server{matched}
 	}
+
 	allowed := map[string][]string{}
 	for _, s := range servers {
 		if s.Engine != matched.Engine || !maps.EqualFunc(s.Labels, matched.Labels, func(string, string) bool { return true }) {

@@ -39,6 +39,7 @@ func (o Options) probe() *v1alpha1.ActiveProbe {
 	if o.ProbeSecret == "" && o.ProbeSocketUser == "" {
 		return nil
 	}
+
 	// A zero period is encoded as "0s", which the API server would reject instead of applying its default.
 	p := &v1alpha1.ActiveProbe{
 		SocketUser: o.ProbeSocketUser,
@@ -69,11 +70,13 @@ func (c *cluster) configure(p *Proposal, spec *v1alpha1.DatabasePolicySpec, o Op
 	if len(c.operator.ClusterLabels) == 0 && (c.unknown == nil || len(c.pods) > 1) {
 		p.note("no known operator manages these pods: check that the selected pods replicate one another")
 	}
+
 	for _, pod := range c.pods {
 		if pod.serverless() {
 			p.note("the policy selects pod %q, in which no %s server was found", pod.Name, c.engine)
 		}
 	}
+
 	c.configureProbe(p, spec, o)
 	c.configureRole(p, spec)
 	c.configureTLSText(p, spec, o)
@@ -139,6 +142,7 @@ func (c *cluster) configureTLSText(p *Proposal, spec *v1alpha1.DatabasePolicySpe
 // supports reports whether the CRD allows these settings for the cluster's engine.
 func (c *cluster) supports(settings v1alpha1.DatabasePolicySpec) bool {
 	p := newPolicy("default", "example", c.engine, Options{})
-	p.Spec.Probe, p.Spec.Statements = settings.Probe, settings.Statements
+	p.Spec.Probe = settings.Probe
+	p.Spec.Statements = settings.Statements
 	return manifest.Validate(p) == nil
 }

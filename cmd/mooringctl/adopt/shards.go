@@ -10,7 +10,9 @@ func (c *cluster) database() string { return c.operator.Database(c.pods[0].Label
 
 // siblingOf reports whether two clusters are shards of one database.
 func (c *cluster) siblingOf(o *cluster) bool {
-	op, own, theirs := c.operator, c.pods[0].Labels, o.pods[0].Labels
+	op := c.operator
+	own := c.pods[0].Labels
+	theirs := o.pods[0].Labels
 	differs := func(key string) bool { return own[key] == "" || own[key] != theirs[key] }
 	return op.Name == o.operator.Name && c.engine == o.engine && slices.Contains(op.ClusterLabels, op.ShardLabel) &&
 		own[op.ShardLabel] != "" && theirs[op.ShardLabel] != "" && !slices.ContainsFunc(op.DatabaseLabels, differs)
@@ -27,6 +29,7 @@ func mergeShards(clusters []*cluster, existing []*v1alpha1.DatabasePolicy) (merg
 			whole.pods = append(whole.pods, shard.pods...)
 			whole.excluded = append(whole.excluded, shard.excluded...)
 		}
+
 		whole.excluded = slices.Compact(slices.Sorted(slices.Values(whole.excluded)))
 		differs := func(pod Pod) bool { return covered(pod) != covered(whole.pods[0]) }
 		switch {

@@ -64,7 +64,9 @@ func (d *draft) blade(spec fields) []*draft {
 }
 
 func (d *draft) bladeExperiment(e fields) {
-	scope, target, action := e.text("scope"), e.text("target"), e.text("action")
+	scope := e.text("scope")
+	target := e.text("target")
+	action := e.text("action")
 	e.drop("not copied", "desc")
 	what := target + " " + action
 	read := bladeFaults()[cmp.Or(bladeAliases()[what], what)]
@@ -74,6 +76,7 @@ func (d *draft) bladeExperiment(e fields) {
 		e.skip()
 		return
 	}
+
 	m := d.matchers(e)
 	d.bladeTarget(m)
 	d.setDuration(m.at("timeout"), withSeconds(m.text("timeout")))
@@ -90,7 +93,8 @@ const bladeOnly = "ignored: this option configures ChaosBlade itself"
 func (d *draft) matchers(e fields) fields {
 	m := d.fields(e.at("matchers"), map[string]any{})
 	for _, f := range e.list("matchers") {
-		name, values := f.text("name"), f.texts("value")
+		name := f.text("name")
+		values := f.texts("value")
 		if _, twice := m.unread[name]; twice || name == "" {
 			d.reject(f.path, "each matcher must have a unique name")
 		}
@@ -111,12 +115,14 @@ func (d *draft) bladeTarget(m fields) {
 		}
 		values[key] = append(values[key], value)
 	}
+
 	if len(values)+len(d.target.Pods) == 0 {
 		d.reject(m.path, "no pods are selected: specify names or labels")
 	}
 	if len(values) > 0 {
 		d.target.Selector = &metav1.LabelSelector{}
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		if len(values[key]) == 1 {
 			metav1.AddLabelToSelector(d.target.Selector, key, values[key][0])
@@ -126,7 +132,9 @@ func (d *draft) bladeTarget(m fields) {
 		d.target.Selector.MatchExpressions = append(d.target.Selector.MatchExpressions,
 			metav1.LabelSelectorRequirement{Key: key, Operator: metav1.LabelSelectorOpIn, Values: values[key]})
 	}
-	number, percent := m.text("evict-count"), m.text("evict-percent")
+
+	number := m.text("evict-count")
+	percent := m.text("evict-percent")
 	switch {
 	case number != "" && percent != "":
 		d.reject(m.at("evict-count"), "cannot be combined with evict-percent: remove one of them")
@@ -135,6 +143,7 @@ func (d *draft) bladeTarget(m fields) {
 	default:
 		d.count(m.at("evict-percent"), cmp.Or(percent, "100"), "%")
 	}
+
 	m.rejectIfSet("Mooring cannot select pods per group: remove this matcher", "evict-group")
 	m.drop("ignored: Mooring always selects instances at random", "random")
 }

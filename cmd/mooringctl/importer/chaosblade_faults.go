@@ -16,11 +16,13 @@ const ingressWarning = "the instance's incoming packets are affected instead of 
 // bladeTraffic converts the matchers that select connections, and adds them to params.
 func (d *draft) bladeTraffic(m fields, params map[string]string) map[string]string {
 	params["peers"] = d.peers(m.at("destination-ip"), words(m.text("destination-ip")))
-	local, remote := m.text("local-port"), m.text("remote-port")
+	local := m.text("local-port")
+	remote := m.text("remote-port")
 	params["ports"] = d.ports(m.path, local+","+remote)
 	if params["ports"] != "" {
 		d.widen(m.path, "Mooring matches a port at either end of a connection", "select the traffic by address only")
 	}
+
 	m.rejectIfSet("exclusions are not supported: list the affected peers in destination-ip", "exclude-port", "exclude-ip")
 	m.rejectIfSet("Mooring cannot restrict a fault to one protocol: remove this matcher", "protocol")
 	d.onlyInterface(m.at("interface"), m.text("interface"))
@@ -46,16 +48,19 @@ func (d *draft) ports(path, text string) string {
 		if !isRange {
 			to = from
 		}
+
 		low, err := strconv.ParseUint(from, 10, 16)
 		high, wrong := strconv.ParseUint(to, 10, 16)
 		if err != nil || wrong != nil || low == 0 || high < low || high-low >= maxPorts {
 			d.reject(path, "%q must be a port or a range of up to %d ports, such as 8000-8003", word, maxPorts)
 			continue
 		}
+
 		for p := int(low); p <= int(high); p++ {
 			all = append(all, p)
 		}
 	}
+
 	slices.Sort(all)
 	var out []string
 	for _, p := range slices.Compact(all) {
@@ -87,24 +92,37 @@ func (d *draft) bladeReorder(m fields) {
 // bladeDrop converts a firewall rule. The direction determines whether the peer is the source or the
 // destination.
 func (d *draft) bladeDrop(m fields) {
-	direction, peer, self := "", "", ""
+	direction := ""
+	peer := ""
+	self := ""
 	switch way := m.text("network-traffic"); way {
 	case "in":
-		direction, peer, self = "to", "source", "destination"
+		direction = "to"
+		peer = "source"
+		self = "destination"
 	case "out":
-		direction, peer, self = "from", "destination", "source"
+		direction = "from"
+		peer = "destination"
+		self = "source"
 	default:
 		d.reject(m.at("network-traffic"), "%q must be in or out", way)
 		m.skip()
 		return
 	}
-	theirs, own := m.text(peer+"-port"), m.text(self+"-port")
+
+	theirs := m.text(peer + "-port")
+	own := m.text(self + "-port")
 	if theirs != "" && own != "" {
 		d.reject(m.at(peer+"-port"), "cannot be combined with %s-port: remove one of them", self)
 	}
+
 	m.rejectIfSet("Mooring cannot filter by the instance's own address: remove this matcher", self+"-ip")
 	m.rejectIfSet("Mooring cannot filter packets by content: remove this matcher", "string-pattern")
-	params := map[string]string{"direction": direction, "peers": d.peers(m.at(peer+"-ip"), words(m.text(peer+"-ip"))), "ports": d.ports(m.path, theirs+own)}
+	params := map[string]string{
+		"direction": direction,
+		"peers":     d.peers(m.at(peer+"-ip"), words(m.text(peer+"-ip"))),
+		"ports":     d.ports(m.path, theirs+own),
+	}
 	if params["ports"] != "" {
 		d.widen(m.path, "Mooring matches a port at either end of a connection", "select the traffic by address only")
 	}
@@ -122,9 +140,11 @@ func (d *draft) bladeFill(m fields) {
 		}
 		d.add("disk-fill", map[string]string{"free": strconv.FormatInt(reserve, 10) + "Mi"})
 	}
+
 	if dir := path.Clean("/" + m.text("path")); d.options.DataDir == "" || dir != path.Clean("/"+d.options.DataDir) {
 		d.reject(m.at("path"), "Mooring affects only the database's data volume: if it is mounted at %q, pass --data-dir %[1]s", dir)
 	}
+
 	m.drop("ignored: percent and reserve take precedence", "size")
 	m.drop("ignored: the space is released when the fault ends", "retain-handle")
 }
@@ -138,6 +158,7 @@ func (d *draft) bladeCPU(m fields) {
 			d.note(m.at(name), "the load is limited to %s CPUs, but is not pinned to them", cpus)
 		}
 	}
+
 	d.add("cpu-burn", map[string]string{"percent": m.text("cpu-percent"), "cpu": cpus})
 	d.note(m.at("cpu-percent"), "the load is a percentage of the instance's CPU limit, or of the CPU count if that is lower, "+
 		"in addition to the database's usage; the instance must have a CPU limit")

@@ -54,7 +54,8 @@ func (d *draft) meshEmbedded(parent fields, typeField, kind string) {
 
 // meshMode converts mode and value to the number of targets.
 func (d *draft) meshMode(spec fields) {
-	mode, value := spec.text("mode"), spec.text("value")
+	mode := spec.text("mode")
+	value := spec.text("value")
 	path := spec.at("value")
 	switch mode {
 	case "one", "all":
@@ -92,15 +93,18 @@ func (d *draft) meshSelector(s fields) {
 			"podPhaseSelectors", "nodes", "nodeSelectors", "annotationSelectors")
 		return
 	}
+
 	if len(spaces) == 0 && d.sourceNamespace != "" {
 		spaces = []string{d.sourceNamespace}
 	}
+
 	d.inNamespace(s.at("namespaces"), spaces...)
 	d.target.Selector = labelSelector(s)
 	by := s.object("fieldSelectors")
 	if name := by.text("metadata.name"); name != "" {
 		d.target.Pods = []string{name}
 	}
+
 	by.rejectIfSet(byLabel, by.names()...)
 	if phases := s.texts("podPhaseSelectors"); len(phases) > 0 && !slices.Contains(phases, "Running") {
 		d.reject(s.at("podPhaseSelectors"), "Mooring targets only running instances: add Running")
@@ -154,6 +158,7 @@ func (d *draft) meshDNS(spec fields) {
 	if patterns := spec.texts("patterns"); len(patterns) > 0 && !slices.Contains(patterns, "*") {
 		d.widen(spec.at("patterns"), "DNS faults affect all names instead of "+strings.Join(patterns, ", "), "remove patterns")
 	}
+
 	switch action := spec.text("action"); action {
 	case "error":
 		d.add("dns-error", map[string]string{})

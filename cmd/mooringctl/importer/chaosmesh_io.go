@@ -52,6 +52,7 @@ func (d *draft) meshBlock(spec fields) {
 		d.widen(spec.at("volumeName"), "diskDelay affects the database's data volume, which may not be "+volume,
 			"use an IOChaos with volumePath")
 	}
+
 	delay := spec.object("delay")
 	d.add("disk-delay", map[string]string{"delay": delay.text("latency"), "operations": "all"})
 	delay.drop("ignored: every request has the same delay", "jitter", "correlation")
@@ -59,7 +60,8 @@ func (d *draft) meshBlock(spec fields) {
 
 // meshErrno chooses the fault that fails file operations with errno.
 func (d *draft) meshErrno(spec fields, methods []string, percent, below string) {
-	errno, at := spec.text("errno"), spec.at("methods")
+	errno := spec.text("errno")
+	at := spec.at("methods")
 	includes := func(method string) bool { return len(methods) == 0 || slices.Contains(methods, method) }
 	kind := map[string]string{"2": "file-missing", "5": "io-error", "13": "file-denied", "28": "disk-full", "30": "disk-read-only"}[errno]
 	switch kind {
@@ -85,6 +87,7 @@ func (d *draft) meshErrno(spec fields, methods []string, percent, below string) 
 		}
 		d.note(at, "only attempts to open files fail; files that are already open are not affected")
 	}
+
 	d.requireAllOperations(spec, percent)
 	if kind != "disk-full" && !d.options.AcceptDamage {
 		d.note(spec.at("errno"), "on PostgreSQL table files, %s can cause permanent damage and requires --accept-damage", kind)
@@ -117,10 +120,12 @@ func (d *draft) methods(spec fields) []string {
 
 // operations converts methods to read, write or all.
 func (d *draft) operations(spec fields, methods []string) string {
-	read, write := slices.Contains(methods, "read"), slices.Contains(methods, "write")
+	read := slices.Contains(methods, "read")
+	write := slices.Contains(methods, "write")
 	if len(methods) == 0 || slices.ContainsFunc(methods, func(m string) bool { return m != "read" && m != "write" }) {
 		d.note(spec.at("methods"), "operations other than reads and writes are not affected")
 	}
+
 	switch {
 	case read && write || len(methods) == 0:
 		return "all"
@@ -129,13 +134,16 @@ func (d *draft) operations(spec fields, methods []string) string {
 	case write:
 		return "write"
 	}
+
 	d.reject(spec.at("methods"), "this fault affects only reads and writes: add READ or WRITE")
 	return ""
 }
 
 // relativePath returns the affected path relative to the data directory, or "" for the whole volume.
 func (d *draft) relativePath(spec fields) string {
-	volume, given, at := path.Clean("/"+spec.text("volumePath")), spec.text("path"), spec.at("path")
+	volume := path.Clean("/" + spec.text("volumePath"))
+	given := spec.text("path")
+	at := spec.at("path")
 	data := path.Clean("/" + d.options.DataDir)
 	if volume == "/" {
 		d.reject(spec.at("volumePath"), "specify the mount path of the data volume")
@@ -146,19 +154,23 @@ func (d *draft) relativePath(spec fields) string {
 			"pass --data-dir with the data directory, which is this path or a directory below it", volume)
 		return ""
 	}
+
 	if given == "" {
 		return ""
 	}
+
 	files := strings.TrimSuffix(strings.TrimSuffix(given, "/**/*"), "/**")
 	if parent, found := strings.CutSuffix(files, "/*"); found {
 		d.widen(at, "* excludes subdirectories in Chaos Mesh, and Mooring includes them", "use "+parent+"/**/*")
 		files = parent
 	}
+
 	exact := files == given
 	files = path.Clean("/" + files)
 	if data == volume {
 		data = d.postgresDataDir(at, volume, files)
 	}
+
 	rest, inside := strings.CutPrefix(files, data+"/")
 	switch {
 	case exact && (files == volume || files == data):

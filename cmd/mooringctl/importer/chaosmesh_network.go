@@ -23,15 +23,18 @@ func (d *draft) onlyInterface(path, name string) {
 
 // meshNetwork reads the fault of a NetworkChaos.
 func (d *draft) meshNetwork(spec fields) {
-	action, direction := spec.text("action"), spec.text("direction")
+	action := spec.text("action")
+	direction := spec.text("direction")
 	toward, known := map[string]string{"": "from", "to": "from", "from": "to", "both": "both"}[direction]
 	if !known {
 		d.reject(spec.at("direction"), "%q must be to, from or both", direction)
 	}
+
 	params := d.meshPeers(spec)
 	for _, name := range []string{"device", "targetDevice"} {
 		d.onlyInterface(spec.at(name), spec.text(name))
 	}
+
 	// Chaos Mesh applies all of these impairments together, regardless of which one the action names.
 	shapes := []string{"delay", "loss", "duplicate", "corrupt", "rate"}
 	switch {
@@ -50,6 +53,7 @@ func (d *draft) meshNetwork(spec fields) {
 	default:
 		spec.drop("ignored, as in Chaos Mesh with action "+action, "bandwidth")
 	}
+
 	shapes = slices.DeleteFunc(shapes, func(shape string) bool {
 		absent := blank(spec.unread[shape])
 		if absent {
@@ -61,10 +65,12 @@ func (d *draft) meshNetwork(spec fields) {
 		d.reject(spec.at("action"), "%s requires at least one of delay, loss, duplicate, corrupt, rate and bandwidth", action)
 		return
 	}
+
 	line := map[string]string{}
 	for _, shape := range shapes {
 		d.meshShape(shape, spec.object(shape), line)
 	}
+
 	switch _, lossy := line["loss"]; {
 	case lossy && len(line) == 1:
 		params["direction"] = toward
@@ -85,6 +91,7 @@ func (d *draft) meshShape(shape string, s fields, line map[string]string) {
 		if jitter := s.text("jitter"); !blank(jitter) {
 			line["jitter"] = jitter
 		}
+
 		r := s.object("reorder")
 		share := r.text("reorder")
 		if blank(share) {
@@ -92,6 +99,7 @@ func (d *draft) meshShape(shape string, s fields, line map[string]string) {
 			r.take("correlation")
 			return
 		}
+
 		line["reorder"] = share
 		r.drop(uncorrelated, "correlation")
 		if gap := r.text("gap"); gap != "" && gap != "0" && gap != "1" {
@@ -108,19 +116,23 @@ func (d *draft) meshShape(shape string, s fields, line map[string]string) {
 // addImpairment adds the fault for a set of impairments: a specific kind if one matches, and otherwise
 // net-impair.
 func (d *draft) addImpairment(line, traffic map[string]string) {
-	kind, params := "net-impair", line
+	kind := "net-impair"
+	params := line
 	switch names := strings.Join(slices.Sorted(maps.Keys(line)), " "); names {
 	case "delay", "delay jitter":
 		kind = "net-delay"
 	case "delay reorder":
-		kind, params = "net-reorder", map[string]string{"delay": line["delay"], "percent": line["reorder"]}
+		kind = "net-reorder"
+		params = map[string]string{"delay": line["delay"], "percent": line["reorder"]}
 	case "rate":
 		kind = "net-bandwidth"
 	case "loss", "duplicate", "corrupt":
-		kind, params = "net-"+names, map[string]string{"percent": line[names]}
+		kind = "net-" + names
+		params = map[string]string{"percent": line[names]}
 	default:
 		maps.DeleteFunc(line, func(_, value string) bool { return blank(value) })
 	}
+
 	maps.Copy(params, traffic)
 	d.add(kind, params)
 }
@@ -137,6 +149,7 @@ func (d *draft) rate(path, text string) string {
 		d.reject(path, "%q must be a rate with a unit, such as 1mbps (bytes) or 8mbit (bits)", text)
 		return ""
 	}
+
 	rate, _ := strconv.ParseFloat(match[1], 64)
 	base := 1000.0
 	if match[3] == "i" {
@@ -153,7 +166,8 @@ func (d *draft) rate(path, text string) string {
 
 // meshPeers reads the other end of the affected connections.
 func (d *draft) meshPeers(spec fields) map[string]string {
-	external, target := spec.texts("externalTargets"), spec.object("target")
+	external := spec.texts("externalTargets")
+	target := spec.object("target")
 	if len(target.unread) == 0 {
 		if len(external) == 0 {
 			d.note(spec.path, "traffic with the node and the API server is not affected")
@@ -163,6 +177,7 @@ func (d *draft) meshPeers(spec fields) map[string]string {
 	if len(external) > 0 {
 		d.reject(spec.at("externalTargets"), "cannot be combined with target: split the experiment in two")
 	}
+
 	switch mode, value := target.text("mode"), target.text("value"); {
 	case mode == "all", mode == "fixed-percent" && value == "100":
 	case slices.Contains([]string{"one", "fixed", "fixed-percent", "random-max-percent"}, mode):
@@ -170,6 +185,7 @@ func (d *draft) meshPeers(spec fields) map[string]string {
 	default:
 		d.reject(target.at("mode"), "%q must be all", mode)
 	}
+
 	s := target.object("selector")
 	params := map[string]string{"peer-namespace": d.peerNamespace(s)}
 	labels := labelSelector(s)
@@ -180,6 +196,7 @@ func (d *draft) meshPeers(spec fields) map[string]string {
 	} else {
 		params["peer-pods"] = selector.String()
 	}
+
 	s.rejectIfSet("Mooring selects peers only by label: use labelSelectors",
 		"pods", "fieldSelectors", "podPhaseSelectors", "nodes", "nodeSelectors", "annotationSelectors")
 	return params
@@ -192,6 +209,7 @@ func (d *draft) peerNamespace(s fields) string {
 	if len(namespaces) > 0 {
 		namespace = namespaces[0]
 	}
+
 	switch {
 	case len(namespaces) > 1:
 		d.reject(s.at("namespaces"), "peers must be in one namespace: write one experiment for each of %s", strings.Join(namespaces, ", "))
@@ -220,6 +238,7 @@ func (d *draft) peers(path string, all []string) string {
 		}
 		out = append(out, text)
 	}
+
 	slices.Sort(out)
 	return strings.Join(slices.Compact(out), ",")
 }

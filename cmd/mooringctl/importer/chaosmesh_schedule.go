@@ -20,6 +20,7 @@ func (d *draft) meshSchedule(spec fields) {
 	if n, given := spec.integer("historyLimit", 0, 100); given {
 		d.schedule.History = new(int32(n))
 	}
+
 	switch policy := spec.text("concurrencyPolicy"); policy {
 	case "", "Forbid":
 	case "Allow":
@@ -47,7 +48,8 @@ func (d *draft) cron(path, text string) {
 	parts := strings.Fields(text)
 	if len(parts) > 0 {
 		if name, zone, _ := strings.Cut(parts[0], "="); name == "CRON_TZ" || name == "TZ" {
-			d.schedule.TimeZone, parts = zone, parts[1:]
+			d.schedule.TimeZone = zone
+			parts = parts[1:]
 		}
 	}
 	if len(parts) == 6 {
@@ -56,10 +58,12 @@ func (d *draft) cron(path, text string) {
 		}
 		parts = parts[1:]
 	}
+
 	text = strings.Join(parts, " ")
 	if interval, found := strings.CutPrefix(text, "@every "); found {
 		text = d.every(path, interval)
 	}
+
 	d.schedule.Schedule = cmp.Or(map[string]string{"@midnight": "@daily", "@annually": "@yearly"}[text], text)
 	if d.schedule.TimeZone == "" {
 		d.note(path, "times are in UTC; set spec.timeZone to use another time zone")
@@ -68,26 +72,38 @@ func (d *draft) cron(path, text string) {
 
 // every returns the cron expression with the shortest constant interval that is not below the given one.
 func (d *draft) every(path, text string) string {
-	const day, week = 24 * time.Hour, 7 * 24 * time.Hour
+	const (
+		day  = 24 * time.Hour
+		week = 7 * 24 * time.Hour
+	)
 	interval, err := time.ParseDuration(text)
 	if err != nil || interval <= 0 || interval > week {
 		d.reject(path, "@every %s must have a duration of at most 168h, such as @every 1h; otherwise use a cron expression", text)
 		return ""
 	}
-	unit, cycle, format := time.Minute, time.Hour, "*/%d * * * *"
+
+	unit := time.Minute
+	cycle := time.Hour
+	format := "*/%d * * * *"
 	if interval > 30*time.Minute {
-		unit, cycle, format = time.Hour, day, "0 */%d * * *"
+		unit = time.Hour
+		cycle = day
+		format = "0 */%d * * *"
 	}
+
 	rounded := unit
 	for rounded < cycle && (rounded < interval || cycle%rounded != 0) {
 		rounded += unit
 	}
+
 	expression := strings.Replace(fmt.Sprintf(format, rounded/unit), "*/1 ", "* ", 1)
 	if interval > day {
-		rounded, expression = week, "0 0 * * 0"
+		rounded = week
+		expression = "0 0 * * 0"
 	} else if rounded == day {
 		expression = "0 0 * * *"
 	}
+
 	d.note(path, "@every %s becomes %q: runs start at fixed times of day, not relative to the creation time", text, expression)
 	if rounded != interval {
 		d.note(path, "the interval is rounded up to %v, because cron cannot express %s", rounded, text)

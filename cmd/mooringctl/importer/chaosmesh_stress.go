@@ -21,6 +21,7 @@ func (d *draft) meshStress(spec fields) {
 			"the instance must have a CPU limit", workers)
 		d.stressOptions(cpu, workers)
 	}
+
 	if memory := both.object("memory"); len(memory.unread) > 0 {
 		percent := d.memoryPercent(memory.at("size"), cmp.Or(memory.text("size"), "95%"))
 		d.add("memory-load", map[string]string{"percent": percent})
@@ -30,6 +31,7 @@ func (d *draft) meshStress(spec fields) {
 		memory.drop("ignored: the fault allocates memory immediately", "time")
 		memory.drop("ignored: Mooring sets the OOM score of its own process", "oomScoreAdj")
 	}
+
 	switch len(d.faults) {
 	case 0:
 		d.reject(both.path, "specify cpu, memory or both")
@@ -86,6 +88,7 @@ func (d *draft) memoryPercent(path, size string) string {
 	if percent, relative := strings.CutSuffix(size, "%"); relative {
 		return percent
 	}
+
 	bytes, err := humanize.ParseBytes(size)
 	switch {
 	case err != nil || bytes == 0:
@@ -95,6 +98,7 @@ func (d *draft) memoryPercent(path, size string) string {
 		d.reject(path, "converting %s requires the pod's memory limit: pass --memory-limit, such as --memory-limit 4Gi", size)
 		return ""
 	}
+
 	percent := math.Floor(1e6*float64(bytes)/float64(d.options.MemoryLimit)) / 1e4
 	if percent > 100 {
 		d.note(path, "%s exceeds --memory-limit, and is reduced to 100%%", size)

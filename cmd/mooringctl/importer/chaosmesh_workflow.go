@@ -53,8 +53,10 @@ func (d *draft) meshWorkflow(spec fields) {
 			template.skip()
 			continue
 		}
-		w.templates[name], names = template, append(names, name)
+		w.templates[name] = template
+		names = append(names, name)
 	}
+
 	w.steps = w.convert(spec.at("entry"), spec.text("entry"))
 	for _, name := range names {
 		if _, used := w.converted[name]; !used {
@@ -62,6 +64,7 @@ func (d *draft) meshWorkflow(spec fields) {
 			w.templates[name].skip()
 		}
 	}
+
 	d.note(spec.path, "after each experiment, the workflow waits about two minutes for its verdict, "+
 		"and stops if the databases did not recover")
 }
@@ -81,6 +84,7 @@ func (w *workflow) convert(path, name string) []step {
 	case seen:
 		return *known
 	}
+
 	w.converted[name] = nil
 	deadline := d.parseDuration(template.at("deadline"), template.text("deadline"))
 	template.drop("ignored: it applies only to a StatusCheck", "abortWithStatusCheck")
@@ -96,12 +100,14 @@ func (w *workflow) convert(path, name string) []step {
 	default:
 		steps = []step{{name: name, run: []*draft{w.experiment(template, name, kind, deadline)}}}
 	}
+
 	w.converted[name] = &steps
 	return steps
 }
 
 func (w *workflow) children(template fields, name, kind string, deadline time.Duration) []step {
-	d, path := w.parent, template.at("children")
+	d := w.parent
+	path := template.at("children")
 	var steps []step
 	together := step{name: name}
 	for _, child := range template.texts("children") {
@@ -112,14 +118,17 @@ func (w *workflow) children(template fields, name, kind string, deadline time.Du
 		case len(part) > 1:
 			d.reject(path, "the sequence %q cannot run in parallel with other steps: move it to a Serial template", child)
 		case len(part) == 1:
-			together.run, together.pause = append(together.run, part[0].run...), max(together.pause, part[0].pause)
+			together.run = append(together.run, part[0].run...)
+			together.pause = max(together.pause, part[0].pause)
 			steps = []step{together}
 		}
+
 		if len(steps) > maxSteps || len(together.run) > maxSteps {
 			d.reject(path, "a ChaosWorkflow has at most %d steps: split the workflow", maxSteps)
 			return nil
 		}
 	}
+
 	var length time.Duration
 	for _, s := range steps {
 		length += s.length()
@@ -136,17 +145,20 @@ func (w *workflow) children(template fields, name, kind string, deadline time.Du
 // experiment reads a template that injects a fault.
 func (w *workflow) experiment(template fields, name, kind string, deadline time.Duration) *draft {
 	d := &draft{report: w.parent.report, options: w.parent.options, name: name, sourceNamespace: w.parent.sourceNamespace}
-	d.deadline, d.durationPath = deadline, template.at("deadline")
+	d.deadline = deadline
+	d.durationPath = template.at("deadline")
 	if kind != "Schedule" {
 		d.meshEmbedded(template, "templateType", kind)
 		return d
 	}
+
 	schedule := template.object("schedule")
 	text := schedule.text("schedule")
 	// Any other schedule may not be due before the deadline, in which case the original injects nothing.
 	if interval, err := time.ParseDuration(strings.TrimPrefix(text, "@every ")); err != nil || interval >= deadline {
 		d.reject(schedule.at("schedule"), "%q must be an @every interval that is shorter than the template's deadline", text)
 	}
+
 	d.note(schedule.at("schedule"), "the experiment runs once instead of %s, because a step cannot repeat", text)
 	schedule.drop("ignored: the experiment runs once", "concurrencyPolicy", "historyLimit", "startingDeadlineSeconds")
 	d.meshEmbedded(schedule, "type", schedule.text("type"))
@@ -157,7 +169,8 @@ func (w *workflow) experiment(template fields, name, kind string, deadline time.
 func (d *draft) workflowObjects(names map[string]bool) []runtime.Object {
 	var all []runtime.Object
 	var spec v1alpha1.ChaosWorkflowSpec
-	local, experiments := map[string]bool{}, map[*draft][]string{}
+	local := map[string]bool{}
+	experiments := map[*draft][]string{}
 	for _, s := range d.workflow.steps {
 		var run []string
 		for _, child := range s.run {
@@ -165,11 +178,14 @@ func (d *draft) workflowObjects(names map[string]bool) []runtime.Object {
 				if len(experiments) > 0 && child.namespace != d.namespace {
 					d.reject(child.path, "all steps must select pods in one namespace, but found %q and %q", d.namespace, child.namespace)
 				}
-				d.namespace, experiments[child] = child.namespace, nil
+
+				d.namespace = child.namespace
+				experiments[child] = nil
 				for _, x := range child.specs() {
 					name := uniqueName(shortName(child.name), "experiments", local)
 					template := d.template(x, d.objectMeta(d.name+"-"+name, names).Name)
-					all, experiments[child] = append(all, template), append(experiments[child], name)
+					all = append(all, template)
+					experiments[child] = append(experiments[child], name)
 					addExperiment(&spec, name, template.Name, x)
 				}
 			}
@@ -177,12 +193,14 @@ func (d *draft) workflowObjects(names map[string]bool) []runtime.Object {
 		}
 		spec.Steps = append(spec.Steps, workflowStep(s, run, local))
 	}
+
 	if len(d.reasons) == 0 && len(all) == 0 {
 		d.reject(d.path, "the workflow injects no fault")
 	}
 	if len(d.reasons) > 0 {
 		return nil
 	}
+
 	meta := d.objectMeta(d.name, names)
 	if meta.Name != d.name {
 		d.note("metadata.name", "the workflow is named %s", meta.Name)
@@ -190,13 +208,15 @@ func (d *draft) workflowObjects(names map[string]bool) []runtime.Object {
 	if d.schedule == nil {
 		return append(all, &v1alpha1.ChaosWorkflow{TypeMeta: typeOf("ChaosWorkflow"), ObjectMeta: meta, Spec: spec})
 	}
+
 	d.schedule.Workflow = &spec
 	return append(all, &v1alpha1.ChaosSchedule{TypeMeta: typeOf("ChaosSchedule"), ObjectMeta: meta, Spec: *d.schedule})
 }
 
 func (d *draft) template(x v1alpha1.ChaosExperimentSpec, name string) *v1alpha1.ChaosTemplate {
 	t := &v1alpha1.ChaosTemplate{TypeMeta: typeOf("ChaosTemplate")}
-	t.Name, t.Namespace = name, d.namespace
+	t.Name = name
+	t.Namespace = d.namespace
 	kind, _ := faultspec.Of(&x.Fault)
 	t.Spec.Guidance = v1alpha1.Guidance{
 		Proves:    fmt.Sprintf("The database recovers from %s (imported from %s).", kind, d.source),
@@ -218,6 +238,7 @@ func addExperiment(spec *v1alpha1.ChaosWorkflowSpec, name, template string, x v1
 	if spec.Rights != nil {
 		rights = *spec.Rights
 	}
+
 	rights.DeletePods = rights.DeletePods || x.Fault.PodKill != nil
 	if t := faultspec.Traffic(&x.Fault); t != nil && t.PeerNamespace != "" && !slices.Contains(rights.ListPodsIn, t.PeerNamespace) {
 		rights.ListPodsIn = append(rights.ListPodsIn, t.PeerNamespace)

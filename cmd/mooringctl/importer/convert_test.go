@@ -51,8 +51,12 @@ func TestEquivalentsAreConverted(t *testing.T) {
 		"upper case":       {ioError("methods: [READ, WRITE]"), "--data-dir /data", "operations: All", ""},
 		"data below mount": {wal, "--data-dir /data/pgdata", "path: pg_wal ", ""},
 		"mount as data":    {wal, "--data-dir /data", "path: pg_wal ", "using /data/pgdata as the data directory"},
-		"disk latency":     {mesh("IOChaos", "action: latency, delay: 5ms, volumePath: /data"), "--data-dir /data", "diskDelay:", "diskThrottle"},
-		"corruption":       {mesh("IOChaos", "action: mistake, volumePath: /data"), "--data-dir /data --accept-damage", "diskCorruption:", ""},
+		"disk latency": {
+			mesh("IOChaos", "action: latency, delay: 5ms, volumePath: /data"), "--data-dir /data", "diskDelay:", "diskThrottle",
+		},
+		"corruption": {
+			mesh("IOChaos", "action: mistake, volumePath: /data"), "--data-dir /data --accept-damage", "diskCorruption:", "",
+		},
 		"all instances":    {strings.Replace(rate("1mbps"), "mode: one", "mode: all", 1), "", "count: 100%", "maxAffected"},
 		"no duration":      {schedule("@daily"), "", "duration: 5m0s", "the timeout of pod-kill is 5m"},
 		"every hour":       {schedule("@every 1h"), "", "schedule: 0 * * * *", "fixed times"},
@@ -106,7 +110,8 @@ func TestWiderFaultsRequireAFlag(t *testing.T) {
 func TestNoFlagOverridesTheseErrors(t *testing.T) {
 	const parallel = "{name: all, templateType: Parallel, children: [two, kill]}, "
 	for want, text := range map[string]string{
-		":4: NetworkChaos/x: spec.externalTarget: unknown field: did you mean externalTargets?": mesh("NetworkChaos", "action: partition, externalTarget: [192.0.2.7]"),
+		":4: NetworkChaos/x: spec.externalTarget: unknown field: did you mean externalTargets?": mesh("NetworkChaos",
+			"action: partition, externalTarget: [192.0.2.7]"),
 
 		"did you mean destination-ip?":   blade("pod network delay", "names=a", "time=5", "destination-ips=192.0.2.7"),
 		"spec.paused: unknown field":     blade("pod pod delete", "names=a") + "  paused: true\n",

@@ -143,6 +143,7 @@ func (d *draft) count(path, value, unit string) {
 		d.reject(path, "%q must be a whole number from 1 to %d", value, most)
 		return
 	}
+
 	switch {
 	case unit == "" && n > 1:
 		d.note(path, "the experiment is rejected if fewer than %d instances match", n)
@@ -152,6 +153,7 @@ func (d *draft) count(path, value, unit string) {
 	if unit == "" && n > 1 || unit == "%" && n >= 50 {
 		d.countPath = path
 	}
+
 	c := intstr.Parse(strconv.FormatUint(n, 10) + unit)
 	d.target.Count = &c
 }

@@ -86,6 +86,7 @@ func (f fields) texts(name string) []string {
 	if !ok && v != nil {
 		list = []any{v}
 	}
+
 	var out []string
 	for _, v := range list {
 		s, ok := scalar(v)
@@ -115,6 +116,7 @@ func (f fields) list(name string) []fields {
 	if !ok && v != nil {
 		f.d.reject(f.at(name), "must be a list")
 	}
+
 	var out []fields
 	for i, item := range items {
 		path := fmt.Sprintf("%s[%d]", f.at(name), i)
@@ -133,6 +135,7 @@ func (f fields) labels(name string) map[string]string {
 	if len(o.unread) == 0 {
 		return nil
 	}
+
 	out := map[string]string{}
 	for _, key := range o.names() {
 		switch o.unread[key].(type) {

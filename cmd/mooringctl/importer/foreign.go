@@ -61,12 +61,14 @@ func Convert(documents []*manifest.Document, o Options) ([]runtime.Object, []str
 			notes = append(append(notes, d.reasons...), d.message("", "skipped"))
 		}
 	}
+
 	switch {
 	case len(objects) == 0:
 		return nil, nil, errors.Join(errs...)
 	case len(errs) > 0 && !o.SkipUnsupported:
 		return nil, nil, errors.Join(append(errs, ErrPartial)...)
 	}
+
 	runnable := 0
 	for _, object := range objects {
 		if _, template := object.(*v1alpha1.ChaosTemplate); !template {
@@ -83,13 +85,15 @@ func Convert(documents []*manifest.Document, o Options) ([]runtime.Object, []str
 func drafts(document *manifest.Document, o Options) []*draft {
 	d := &draft{options: o, report: &report{document: document, source: document.String()}}
 	top := d.fields("", document.Object)
-	version, kind := top.text("apiVersion"), top.text("kind")
+	version := top.text("apiVersion")
+	kind := top.text("kind")
 	d.metadata(top.object("metadata"))
 	top.take("status")
 	isMesh := version == "chaos-mesh.org/v1alpha1"
 	if kind == "IoChaos" { // the spelling of Chaos Mesh 1.x
 		kind = "IOChaos"
 	}
+
 	switch {
 	case isMesh && kind == "Schedule":
 		d.meshSchedule(top.object("spec"))
@@ -106,6 +110,7 @@ func drafts(document *manifest.Document, o Options) []*draft {
 			"or ChaosBlade of chaosblade.io/v1alpha1", kind, version, meshKindNames())
 		top.skip()
 	}
+
 	if d.paused && d.schedule == nil {
 		d.reject("metadata.annotations", "the experiment is paused, but the result would start immediately: remove %s", pauseAnnotation)
 	}

@@ -22,6 +22,7 @@ func (d *draft) objects(names map[string]bool) []runtime.Object {
 	} else {
 		all = d.experimentObjects(names)
 	}
+
 	for _, object := range all {
 		if err := manifest.Validate(object); err != nil {
 			d.reject("", "the converted %s is invalid: %s", object.GetObjectKind().GroupVersionKind().Kind, oneLine(err))
@@ -41,6 +42,7 @@ func (d *draft) experimentObjects(names map[string]bool) []runtime.Object {
 		if len(specs) > 1 || d.several {
 			name += "-" + d.faults[i].kind
 		}
+
 		meta := d.objectMeta(name, names)
 		if meta.Name != d.name {
 			d.note("metadata.name", "the %s experiment is named %s", d.faults[i].kind, meta.Name)
@@ -49,6 +51,7 @@ func (d *draft) experimentObjects(names map[string]bool) []runtime.Object {
 			all = append(all, &v1alpha1.ChaosExperiment{TypeMeta: typeOf("ChaosExperiment"), ObjectMeta: meta, Spec: spec})
 			continue
 		}
+
 		s := d.schedule.DeepCopy()
 		s.Experiment = &spec
 		all = append(all, &v1alpha1.ChaosSchedule{TypeMeta: typeOf("ChaosSchedule"), ObjectMeta: meta, Spec: *s})
@@ -82,6 +85,7 @@ func (d *draft) specs() []v1alpha1.ChaosExperimentSpec {
 	if _, err := metav1.LabelSelectorAsSelector(d.target.Selector); err != nil {
 		d.reject(d.path, "invalid selector: %s", oneLine(err))
 	}
+
 	var specs []v1alpha1.ChaosExperimentSpec
 	for _, f := range d.faults {
 		specs = append(specs, d.spec(f))
@@ -103,6 +107,7 @@ func (d *draft) spec(f fault) v1alpha1.ChaosExperimentSpec {
 		d.reject(d.path, "%s", err)
 		return s
 	}
+
 	switch {
 	case d.duration == 0 && k.Lasts():
 		d.reject(d.durationPath, "a duration is required: add one, or pass --duration, such as --duration 60s")
@@ -113,10 +118,12 @@ func (d *draft) spec(f fault) v1alpha1.ChaosExperimentSpec {
 		d.note(d.durationPath, "shortened from %v to %v, the maximum for %s", d.duration, k.MaxDuration, k.Name)
 		s.Duration.Duration = k.MaxDuration
 	}
+
 	if len(d.reasons) > 0 {
 		// Parameters may be missing for a reason that is already reported.
 		return s
 	}
+
 	params := maps.Clone(f.params)
 	// The controller resolves these to addresses, so package chaos does not know them.
 	delete(params, "peer-pods")
@@ -129,6 +136,7 @@ func (d *draft) spec(f fault) v1alpha1.ChaosExperimentSpec {
 		}
 		s.Fault, err = d.options.Fault(f.kind, set)
 	}
+
 	if err != nil {
 		d.reject(d.path, "%s", oneLine(err))
 	}

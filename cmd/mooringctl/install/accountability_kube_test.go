@@ -34,7 +34,8 @@ func (s *APIServer) requireTrail(t *testing.T, name string, want ...string) {
 }
 
 func (s oldCluster) testTrail(t *testing.T) {
-	tester, operator := s.as(t, "tester"), s.as(t, "operator")
+	tester := s.as(t, "tester")
+	operator := s.as(t, "operator")
 	e := resource(t, "ChaosExperiment", "traced", suspended)
 	require.NoError(t, tester.Create(t.Context(), e))
 	require.Error(t, mergePatch(t, operator, e, "spec: {suspend: false}"))

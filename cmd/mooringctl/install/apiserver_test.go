@@ -60,7 +60,12 @@ func StartAPIServer(t *testing.T) *APIServer {
 func startAPIServer(t *testing.T, release string, flags ...string) *APIServer {
 	t.Helper()
 	ctrllog.SetLogger(logr.Discard())
-	server, err := apiserver.New(apiserver.Options{Dir: t.TempDir(), Release: release, Flags: flags, EtcdFlags: []string{"--unsafe-no-fsync"}})
+	server, err := apiserver.New(apiserver.Options{
+		Dir:       t.TempDir(),
+		Release:   release,
+		Flags:     flags,
+		EtcdFlags: []string{"--unsafe-no-fsync"},
+	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, server.Kill()) })
 	require.NoError(t, server.Up(t.Context()))
@@ -101,10 +106,14 @@ func (s *APIServer) connect(t *testing.T, options ...func(*rest.Config)) (*Clust
 	for _, option := range options {
 		option(config)
 	}
+
 	out := &strings.Builder{}
 	c, err := NewCluster(config, out)
 	require.NoError(t, err)
-	c.pollInterval, c.secretDelay, c.pullGrace, c.abortGrace = 50*time.Millisecond, 0, 0, 0
+	c.pollInterval = 50 * time.Millisecond
+	c.secretDelay = 0
+	c.pullGrace = 0
+	c.abortGrace = 0
 	return c, out
 }
 
@@ -169,6 +178,7 @@ func (s *APIServer) versions(t *testing.T) map[string]string {
 	for _, name := range []string{agentSecret, controllerSecret, pendingSecret} {
 		objects = append(objects, reference("v1", "Secret", defaultNamespace, name))
 	}
+
 	objects = append(objects, cleanupReference(defaultNamespace),
 		reference("apps/v1", "DaemonSet", defaultNamespace, agentName),
 		reference("apps/v1", "Deployment", defaultNamespace, canaryName),

@@ -91,7 +91,8 @@ func (ch change) mergeInto(live *object) (*object, error) {
 // fitRequests lowers a request that exceeds the user's own limit, which the API server would reject.
 func fitRequests(workload *object) {
 	for _, container := range children(child(workload.Object, "spec", "template", "spec"), "containers") {
-		requests, limits := child(container, "resources", "requests"), child(container, "resources", "limits")
+		requests := child(container, "resources", "requests")
+		limits := child(container, "resources", "limits")
 		for _, resource := range []string{"cpu", "memory"} {
 			request, requestErr := apiresource.ParseQuantity(fmt.Sprint(requests[resource]))
 			limit, limitErr := apiresource.ParseQuantity(fmt.Sprint(limits[resource]))
@@ -115,6 +116,7 @@ func replaceContent(live, desired *object) *object {
 			spec["conversion"] = conversion
 		}
 	}
+
 	if labels := desired.GetLabels(); labels != nil {
 		maps.Copy(labels, live.GetLabels())
 		result.SetLabels(labels)

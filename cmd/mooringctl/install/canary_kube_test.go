@@ -59,7 +59,8 @@ func TestRealAPIServerWithTheCanary(t *testing.T) {
 	require.NoError(t, err)
 	cmd := exec.Command("../../../bin/mooring-controller", "canary", "--kubeconfig="+s.write(t, "canary", string(kubeconfig)))
 	var log strings.Builder
-	cmd.Stdout, cmd.Stderr = &log, &log
+	cmd.Stdout = &log
+	cmd.Stderr = &log
 	require.NoError(t, cmd.Start(), "run make install-test")
 	defer func() {
 		require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))

@@ -71,6 +71,7 @@ func (id identity) verify(peer identity, at time.Time) error {
 	if id.secret.ResourceVersion == "" {
 		return fmt.Errorf("the Secret %s does not exist", id.secret.Name)
 	}
+
 	chain := id.chain()
 	_, err := tls.X509KeyPair(id.secret.Data[corev1.TLSCertKey], id.secret.Data[corev1.TLSPrivateKeyKey])
 	if err != nil || len(chain) == 0 {
@@ -80,6 +81,7 @@ func (id identity) verify(peer identity, at time.Time) error {
 		return fmt.Errorf("the certificate in Secret %s is valid only until %s",
 			id.secret.Name, chain[0].NotAfter.UTC().Format(time.DateOnly))
 	}
+
 	options := x509.VerifyOptions{
 		Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(),
 		CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{id.usage},
@@ -150,7 +152,8 @@ func (c *Cluster) ensureCertificates(ctx context.Context, namespace string, now 
 	if err != nil {
 		return false, err
 	}
-	broken, expiring := ids.verify(now), ids.verify(now.Add(renewBefore))
+	broken := ids.verify(now)
+	expiring := ids.verify(now.Add(renewBefore))
 	if slices.ContainsFunc(ids[:], identity.external) {
 		if broken != nil {
 			return false, fmt.Errorf("%w, and Mooring does not replace certificates from another issuer; correct "+
@@ -195,6 +198,7 @@ func (c *Cluster) pendingCertificates(
 	if ca, err := certutil.ParseCertsPEM(pending.Data[caKey]); err == nil && now.Add(renewBefore).Before(ca[0].NotAfter) {
 		return pending, nil
 	}
+
 	bundle, err := certs.NewBundle(certs.Options{
 		AgentName: ids[0].dnsName(), ControllerName: ids[1].dnsName(),
 		Life: certificateLifetime, CALife: certificateLifetime, Now: now,
@@ -202,6 +206,7 @@ func (c *Cluster) pendingCertificates(
 	if err != nil {
 		return nil, fmt.Errorf("create certificates: %w", err)
 	}
+
 	pending.Data = map[string][]byte{
 		caKey:              bundle.CA,
 		agentName + ".crt": bundle.AgentCert, agentName + ".key": bundle.AgentKey,
@@ -223,6 +228,7 @@ func (c *Cluster) rotate(ctx context.Context, ids identities, pending *corev1.Se
 		// kubectl's copy of an adopted Secret contains the old private key.
 		delete(id.secret.Annotations, corev1.LastAppliedConfigAnnotation)
 	}
+
 	if working && !started {
 		for _, id := range ids {
 			if err := c.writeSecret(ctx, id.secret); err != nil {
@@ -234,6 +240,7 @@ func (c *Cluster) rotate(ctx context.Context, ids identities, pending *corev1.Se
 			return errInterrupted
 		}
 	}
+
 	for _, id := range ids {
 		id.secret.Data[corev1.TLSCertKey] = pending.Data[id.name+".crt"]
 		id.secret.Data[corev1.TLSPrivateKeyKey] = pending.Data[id.name+".key"]

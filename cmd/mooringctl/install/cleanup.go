@@ -39,12 +39,14 @@ func (c *Cluster) restoreNodes(ctx context.Context, in installation, purge bool,
 	if err := c.waitForNoPods(ctx, in.namespace, agentName, deadline, c.unreadyNodes(ctx)...); err != nil {
 		return err
 	}
+
 	if err := c.startCleanup(ctx, in, purge); err != nil {
 		return err
 	}
 	if err := c.retryImagePulls(ctx, in.namespace, cleanupName); err != nil {
 		return err
 	}
+
 	watcher := c.newPodWatcher(in.namespace,
 		"select another image with --registry and --tag, or specify --skip-node-cleanup if no agent ever ran")
 	err := c.waitFor(ctx, deadline, func() (string, error) { return watcher.daemonSet(ctx, cleanupName) })
@@ -85,25 +87,33 @@ func cleanupDaemonSet(in installation) (*appsv1.DaemonSet, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	cleanup := &appsv1.DaemonSet{}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(rendered.Object, cleanup); err != nil {
 		return nil, fmt.Errorf("render DaemonSet/%s: %w", cleanupName, err)
 	}
 	if in.cleanup != nil {
 		pod := in.cleanup.DeepCopy()
-		pod.InitContainers[0].Image, pod.Containers[0].Image = in.agentImage, in.agentImage
+		pod.InitContainers[0].Image = in.agentImage
+		pod.Containers[0].Image = in.agentImage
 		cleanup.Spec.Template.Spec = *pod
 	}
+
 	if in.agent == nil {
 		return cleanup, nil
 	}
-	agent, pod := in.agent.Spec.Template.Spec, &cleanup.Spec.Template.Spec
-	pod.NodeSelector, pod.Affinity, pod.Tolerations = maps.Clone(agent.NodeSelector), agent.Affinity, agent.Tolerations
+
+	agent := in.agent.Spec.Template.Spec
+	pod := &cleanup.Spec.Template.Spec
+	pod.NodeSelector = maps.Clone(agent.NodeSelector)
+	pod.Affinity = agent.Affinity
+	pod.Tolerations = agent.Tolerations
 	delete(pod.NodeSelector, stoppedLabel)
 	containers := []*corev1.Container{&pod.InitContainers[0], &pod.Containers[0]}
 	for _, container := range containers {
 		container.ImagePullPolicy = mainContainer(agent, "agent").ImagePullPolicy
 	}
+
 	if dir := hostStateDir(agent); dir != defaultStateDir {
 		// The parent is mounted, so that the directory itself can be removed.
 		pod.Volumes = append(pod.Volumes, corev1.Volume{
@@ -126,6 +136,7 @@ func hostStateDir(agent corev1.PodSpec) string {
 	if dir == "" {
 		dir = defaultStateDir
 	}
+
 	for _, mount := range container.VolumeMounts {
 		rest, inside := strings.CutPrefix(path.Clean(dir)+"/", path.Clean(mount.MountPath)+"/")
 		i := slices.IndexFunc(agent.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && v.HostPath != nil })
@@ -150,11 +161,13 @@ func (c *Cluster) printCleanupLogs(ctx context.Context, namespace string) error 
 			c.printf("%s: not restored", node)
 			continue
 		}
+
 		log, err := c.clientset.CoreV1().Pods(namespace).GetLogs(pod.Name, &corev1.PodLogOptions{Container: "clean"}).DoRaw(ctx)
 		if err != nil {
 			c.printf("%s: restored (the cleanup log is unavailable: %v)", node, err)
 			continue
 		}
+
 		c.printf("%s: restored", node)
 		for _, step := range cleanupSteps(string(log)) {
 			c.printf("  %s", step)

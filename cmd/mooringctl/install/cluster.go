@@ -42,10 +42,12 @@ func NewCluster(config *rest.Config, out io.Writer) (*Cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create the API client: %w", err)
 	}
+
 	clientset, err := kubernetes.NewForConfig(config)
 	if err != nil {
 		return nil, fmt.Errorf("create the API client: %w", err)
 	}
+
 	return &Cluster{
 		client: generic, clientset: clientset, host: config.Host, out: out,
 		pollInterval: time.Second, secretDelay: 2 * time.Minute, pullGrace: 20 * time.Second, abortGrace: time.Minute,
@@ -134,6 +136,7 @@ func (c *Cluster) waitFor(ctx context.Context, deadline time.Time, pending func(
 			c.printf("Waiting for %s", missing)
 			printed = missing
 		}
+
 		if !sleep.For(ctx, c.pollInterval) {
 			return errInterrupted
 		}

@@ -41,6 +41,7 @@ func (s *APIServer) changeWebhooks(t *testing.T, name string, change func(webhoo
 	if name == usersName {
 		kinds = append(kinds, "MutatingWebhookConfiguration")
 	}
+
 	for _, kind := range kinds {
 		o := reference("admissionregistration.k8s.io/v1", kind, "", name)
 		require.NoError(t, s.client.Get(context.Background(), client.ObjectKey{Name: name}, o))
@@ -86,11 +87,15 @@ func (s *APIServer) startController(t *testing.T, admissionPort int) (stop func(
 	require.NoError(t, err)
 
 	ports := freePorts(t, 2)
-	s.metricsAddress, s.usersAddress = fmt.Sprint("127.0.0.1:", ports[0]), fmt.Sprint("127.0.0.1:", ports[1])
+	s.metricsAddress = fmt.Sprint("127.0.0.1:", ports[0])
+	s.usersAddress = fmt.Sprint("127.0.0.1:", ports[1])
 	s.route(t, usersName, ports[1])
 	// On a slow machine, the real timeout would make users unknown.
 	var timeout any
-	s.changeWebhooks(t, usersName, func(w map[string]any) { timeout, w["timeoutSeconds"] = w["timeoutSeconds"], int64(30) })
+	s.changeWebhooks(t, usersName, func(w map[string]any) {
+		timeout = w["timeoutSeconds"]
+		w["timeoutSeconds"] = int64(30)
+	})
 
 	cmd := exec.Command("../../../bin/mooring-controller", "--identity="+pods[0].Name, "--log-json",
 		"--metrics="+s.metricsAddress, "--record-users="+s.usersAddress,
@@ -108,7 +113,9 @@ func (s *APIServer) startController(t *testing.T, admissionPort int) (stop func(
 	output, err := os.CreateTemp(s.Dir, "controller")
 	require.NoError(t, err)
 	defer output.Close()
-	cmd.Stdout, cmd.Stderr, s.controllerLog = output, output, output.Name()
+	cmd.Stdout = output
+	cmd.Stderr = output
+	s.controllerLog = output.Name()
 	require.NoError(t, cmd.Start(), "run make install-test")
 	stop = sync.OnceFunc(func() {
 		require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))

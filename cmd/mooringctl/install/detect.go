@@ -87,11 +87,13 @@ func (c *Cluster) detect(ctx context.Context, namespace, helmCommand string) (in
 // checkOtherInstallations rejects installations that this package must not change or duplicate.
 func (c *Cluster) checkOtherInstallations(ctx context.Context, namespace, helmCommand string) error {
 	for _, workload := range [][2]string{{"DaemonSet", agentName}, {"Deployment", controllerName}} {
-		kind, name := workload[0], workload[1]
+		kind := workload[0]
+		name := workload[1]
 		found, err := c.list(ctx, "apps/v1", kind, client.MatchingLabels{nameLabel: name})
 		if err != nil {
 			return err
 		}
+
 		for _, o := range found {
 			switch err := checkNotHelm(o, helmCommand); {
 			case err != nil:
@@ -172,6 +174,7 @@ func (in *installation) readController(controller *appsv1.Deployment) {
 		value := flagValue(container, "--"+option)
 		in.set(option, value != "" && value != "false")
 	}
+
 	in.turnOff(optVerified, flagValue(container, "--require-verified") == "false")
 	in.turnOff(optUsers, flagValue(container, "--record-users") == "")
 	in.predatesUsers = !in.has(optUsers) && !slices.Contains(container.Args, "--record-users=")
@@ -184,6 +187,7 @@ func (in *installation) readController(controller *appsv1.Deployment) {
 		in.options[optBucket] = reports
 		return
 	}
+
 	for _, volume := range pod.Volumes {
 		if volume.Name == "reports" && volume.PersistentVolumeClaim != nil && reports != "" {
 			in.options[optVolume] = volume.PersistentVolumeClaim.ClaimName

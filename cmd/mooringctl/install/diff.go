@@ -22,6 +22,7 @@ func (c *Cluster) Diff(ctx context.Context, r Request) error {
 	if err != nil {
 		return err
 	}
+
 	outcomes := p.dryRuns
 	for _, o := range p.obsolete {
 		live, err := c.get(ctx, o)
@@ -32,6 +33,7 @@ func (c *Cluster) Diff(ctx context.Context, r Request) error {
 			outcomes = append(outcomes, outcome{previous: live})
 		}
 	}
+
 	var all strings.Builder
 	for _, o := range outcomes {
 		diff, err := o.diff()
@@ -49,12 +51,14 @@ func (c *Cluster) Diff(ctx context.Context, r Request) error {
 			fmt.Fprintf(&all, "New certificates are needed: %v.\n", reason)
 		}
 	}
+
 	for line := range strings.Lines(cmp.Or(all.String(), "No changes.")) {
 		c.printf("%s", strings.TrimSuffix(line, "\n"))
 	}
 	if all.Len() > 0 {
 		c.printRejections(ctx, p.wanted)
 	}
+
 	c.warn(ctx, p)
 	return nil
 }
@@ -63,14 +67,17 @@ func (o outcome) diff() (string, error) {
 	if reflect.DeepEqual(o.previous, o.stored) {
 		return "", nil
 	}
+
 	before, err := diffLines(o.previous)
 	if err != nil {
 		return "", err
 	}
+
 	after, err := diffLines(o.stored)
 	if err != nil {
 		return "", err
 	}
+
 	name := describe(cmp.Or(o.stored, o.previous))
 	return difflib.GetUnifiedDiffString(difflib.UnifiedDiff{
 		A: before, FromFile: "installed/" + name, B: after, ToFile: "new/" + name, Context: 3,
@@ -91,21 +98,26 @@ func diffLines(o *object) ([]string, error) {
 	if o == nil {
 		return nil, nil
 	}
+
 	o = o.DeepCopy()
 	delete(o.Object, "status")
 	if o.GetKind() == "Secret" {
 		delete(o.Object, "data")
 	}
-	metadata, annotations := child(o.Object, "metadata"), child(o.Object, "metadata", "annotations")
+
+	metadata := child(o.Object, "metadata")
+	annotations := child(o.Object, "metadata", "annotations")
 	for _, key := range []string{"creationTimestamp", "generation", "managedFields", "resourceVersion", "selfLink", "uid"} {
 		delete(metadata, key)
 	}
+
 	delete(annotations, renderedAnnotation)
 	delete(annotations, corev1.LastAppliedConfigAnnotation)
 	delete(annotations, "deprecated.daemonset.template.generation")
 	if len(annotations) == 0 {
 		delete(metadata, "annotations")
 	}
+
 	pod := child(o.Object, "spec", "template", "spec")
 	for _, container := range append(children(pod, "initContainers"), children(pod, "containers")...) {
 		for _, variable := range children(container, "env") {
@@ -114,10 +126,12 @@ func diffLines(o *object) ([]string, error) {
 			}
 		}
 	}
+
 	data, err := yaml.Marshal(o.Object)
 	if err != nil {
 		return nil, fmt.Errorf("encode %s: %w", describe(o), err)
 	}
+
 	text := urlLogin.ReplaceAllStringFunc(string(data), func(login string) string { return "://" + mask(login) + "@" })
 	return slices.Collect(strings.Lines(text)), nil
 }
@@ -136,10 +150,12 @@ func (c *Cluster) warn(ctx context.Context, p plan) {
 	if !slices.ContainsFunc(p.dryRuns, outcome.restartsPods) {
 		return
 	}
+
 	experiments, err := c.list(ctx, mooringAPI, "ChaosExperiment")
 	if err != nil {
 		c.printf("Warning: experiments may be running: %v", err)
 	}
+
 	var running []string
 	for _, o := range experiments {
 		if isRunning(o) {

@@ -12,7 +12,8 @@ import (
 func (s *APIServer) testDiff(t *testing.T) {
 	s.uninstallAfter(t)
 	first := request(map[string]string{optPodKill: "default", optPrometheus: "http://user:hunter2@prometheus:9090"})
-	first.AgentDigest, first.ControllerDigest = "sha256:"+strings.Repeat("a", 64), "sha256:"+strings.Repeat("c", 64)
+	first.AgentDigest = "sha256:" + strings.Repeat("a", 64)
+	first.ControllerDigest = "sha256:" + strings.Repeat("c", 64)
 	s.install(t, first)
 	s.run(t, "kubectl", "-n", defaultNamespace, "set", "env", "daemonset/"+agentName, "PASSWORD=hunter2")
 	s.Apply(t, "apiVersion: mooring.dev/v1alpha1\nkind: ChaosExperiment\nmetadata: {namespace: default, name: drill}\n"+

@@ -8,7 +8,8 @@ import (
 )
 
 func TestImagesArePinnedByDigest(t *testing.T) {
-	a, c := "sha256:"+strings.Repeat("a", 64), "sha256:"+strings.Repeat("c", 64)
+	a := "sha256:" + strings.Repeat("a", 64)
+	c := "sha256:" + strings.Repeat("c", 64)
 	installed, err := Request{Registry: "r", Version: "v1", AgentDigest: a, ControllerDigest: c}.resolve(settings{})
 	require.NoError(t, err)
 	require.Equal(t, "r/mooring-agent:v1@"+a, installed.agentImage)

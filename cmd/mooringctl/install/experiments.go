@@ -58,6 +58,7 @@ func (c *Cluster) abortExperiments(ctx context.Context, controllerAvailable bool
 				running = append(running, qualifiedName(o))
 			}
 		}
+
 		if running == nil || !controllerAvailable {
 			return "", nil
 		}

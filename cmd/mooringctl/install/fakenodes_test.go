@@ -41,6 +41,7 @@ func startFakeNodes(t *testing.T, c client.Client) *fakeNodes {
 	for _, name := range nodeNames {
 		require.NoError(t, c.Create(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}))
 	}
+
 	n := &fakeNodes{client: c}
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -70,7 +71,8 @@ func (n *fakeNodes) setDown(t *testing.T, name string, down bool) {
 	ready := corev1.NodeCondition{Type: corev1.NodeReady, Status: corev1.ConditionTrue}
 	n.down = ""
 	if down {
-		n.down, ready.Status = name, corev1.ConditionUnknown
+		n.down = name
+		ready.Status = corev1.ConditionUnknown
 	}
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	node.Status.Conditions = []corev1.NodeCondition{ready}
@@ -99,6 +101,7 @@ func (n *fakeNodes) sync(ctx context.Context) error {
 			return err
 		}
 	}
+
 	pods.Items = slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return p.Spec.NodeName == n.down || p.Namespace == "shop" })
 	has := func(name, node string) bool {
 		return slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool {
@@ -112,6 +115,7 @@ func (n *fakeNodes) sync(ctx context.Context) error {
 		if template.Spec.NodeSelector[stoppedLabel] != "" {
 			return 0, 0
 		}
+
 		rival := map[string]string{agentName: cleanupName, cleanupName: agentName}[workload.GetName()]
 		for _, node := range nodes {
 			if node == n.down {
@@ -120,6 +124,7 @@ func (n *fakeNodes) sync(ctx context.Context) error {
 			if rival != "" && has(rival, node) {
 				n.overlaps++
 			}
+
 			name := fmt.Sprintf("%s-%.5s-%d-%s", workload.GetName(), workload.GetUID(), workload.GetGeneration(), node)
 			wanted[name] = true
 			i := slices.IndexFunc(pods.Items, func(p corev1.Pod) bool { return p.Name == name })
@@ -142,6 +147,7 @@ func (n *fakeNodes) sync(ctx context.Context) error {
 			errs = append(errs, n.client.Status().Update(ctx, &d))
 		}
 	}
+
 	for _, d := range deployments.Items {
 		want, ready := run(&d, d.Spec.Template, nodeNames[:min(len(nodeNames), int(*d.Spec.Replicas))])
 		status := appsv1.DeploymentStatus{
@@ -153,11 +159,13 @@ func (n *fakeNodes) sync(ctx context.Context) error {
 			errs = append(errs, n.client.Status().Update(ctx, &d))
 		}
 	}
+
 	for _, pod := range pods.Items {
 		if !wanted[pod.Name] || pod.DeletionTimestamp != nil {
 			errs = append(errs, n.client.Delete(ctx, &pod, client.GracePeriodSeconds(0)))
 		}
 	}
+
 	for _, namespace := range namespaces.Items {
 		if namespace.DeletionTimestamp != nil {
 			namespace.Spec.Finalizers = nil
@@ -176,6 +184,7 @@ func (n *fakeNodes) startPod(ctx context.Context, namespace, name, node string, 
 	if err := n.client.Create(ctx, pod); err != nil {
 		return err
 	}
+
 	container := pod.Spec.Containers[0]
 	if container.Image == n.unpullable {
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{

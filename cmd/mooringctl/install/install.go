@@ -33,6 +33,7 @@ func (c *Cluster) Install(ctx context.Context, r Request) (tag string, err error
 	if err != nil {
 		return "", err
 	}
+
 	c.warn(ctx, p)
 	if p.installed.exists() && p.installed.agentImage != p.wanted.agentImage {
 		c.printf("Changing the image from %s to %s", p.installed.agentImage, p.wanted.agentImage)
@@ -41,6 +42,7 @@ func (c *Cluster) Install(ctx context.Context, r Request) (tag string, err error
 	if err := c.removeWorkload(ctx, cleanupReference(r.Namespace), time.Now().Add(2*time.Minute)); err != nil {
 		return "", withNextStep(err, "run the command again when they are gone")
 	}
+
 	// After a cluster upgrade, the API server must enforce the rules before the webhook is removed.
 	for _, ch := range p.changes {
 		kind := ch.desired.GetKind()
@@ -53,18 +55,21 @@ func (c *Cluster) Install(ctx context.Context, r Request) (tag string, err error
 			c.report(ch, result)
 		}
 	}
+
 	// Obsolete objects go first, while the workloads still show that their component is installed.
 	for _, o := range slices.Backward(p.obsolete) {
 		if err := c.remove(ctx, o); err != nil {
 			return "", err
 		}
 	}
+
 	changed := len(p.obsolete) > 0
 	for _, ch := range p.changes {
 		result, err := c.apply(ctx, ch, false)
 		if err != nil {
 			return "", err
 		}
+
 		c.report(ch, result)
 		changed = changed || result.action != ""
 		if ch.desired.GetKind() == kindNamespace && p.managesCertificates() {
@@ -75,12 +80,14 @@ func (c *Cluster) Install(ctx context.Context, r Request) (tag string, err error
 			changed = changed || issued
 		}
 	}
+
 	for _, o := range p.omitted {
 		c.printf("%s was removed from this installation and is not created again", describe(o))
 	}
 	if !changed {
 		c.printf("No changes.")
 	}
+
 	image := p.wanted.agentImage
 	tag = strings.TrimLeft(image[len(repository(image)):], ":@")
 	return tag, c.retryImagePulls(ctx, r.Namespace, agentName, controllerName, canaryName)
@@ -180,6 +187,7 @@ func (c *Cluster) planChanges(ctx context.Context, p *plan) error {
 	if err != nil {
 		return err
 	}
+
 	current, err := render(p.installed.settings)
 	if err != nil {
 		return err
@@ -187,13 +195,16 @@ func (c *Cluster) planChanges(ctx context.Context, p *plan) error {
 	if err := c.checkKinds(desired); err != nil {
 		return err
 	}
+
 	needed := []access{need(reference("v1", "Pod", p.wanted.namespace, ""), "list", "delete")}
 	if p.managesCertificates() {
 		needed = append(needed, certificateAccess(p.wanted.namespace))
 	}
+
 	for _, o := range desired {
 		needed = append(needed, need(o, "get", "create", "update"))
 	}
+
 	for _, o := range current {
 		if p.installed.exists() && find(desired, o) == nil {
 			p.obsolete = append(p.obsolete, o)
@@ -203,6 +214,7 @@ func (c *Cluster) planChanges(ctx context.Context, p *plan) error {
 	if err := c.checkAccess(ctx, needed); err != nil {
 		return err
 	}
+
 	for _, o := range desired {
 		// These are applied before the controller, so if only they are missing, the user deleted them.
 		if kind := o.GetKind(); p.installed.controller != nil && (kind == "NetworkPolicy" || kind == "PodDisruptionBudget") {
@@ -227,6 +239,7 @@ func (c *Cluster) InstallCertificates(ctx context.Context, r Request) error {
 	if _, err := c.serverVersion(ctx); err != nil {
 		return err
 	}
+
 	objects, err := render(settings{namespace: r.Namespace, options: map[string]string{optAgentOnly: Enabled}})
 	if err != nil {
 		return err
@@ -234,11 +247,13 @@ func (c *Cluster) InstallCertificates(ctx context.Context, r Request) error {
 	if err := c.checkAccess(ctx, []access{need(objects[0], "get"), certificateAccess(r.Namespace)}); err != nil {
 		return err
 	}
+
 	namespace := change{desired: objects[0]}
 	result, err := c.apply(ctx, namespace, false)
 	if err != nil {
 		return err
 	}
+
 	c.report(namespace, result)
 	issued, err := c.ensureCertificates(ctx, r.Namespace, time.Now())
 	if err == nil && !issued && result.action == "" {

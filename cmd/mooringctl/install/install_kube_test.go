@@ -69,7 +69,11 @@ func (s *APIServer) testRejections(t *testing.T) {
 		{asUser("stranger"), request(nil), "you lack these permissions, so nothing was changed: list daemonsets"},
 		{asUser("reader"), request(nil), "create/update namespaces"},
 		{asUser("writer"), request(nil), "attempting to grant RBAC permissions not currently held"},
-		{func(c *rest.Config) { c.BearerToken, c.CertData, c.KeyData = "expired", nil, nil }, request(nil), "rejected your credentials"},
+		{func(c *rest.Config) {
+			c.BearerToken = "expired"
+			c.CertData = nil
+			c.KeyData = nil
+		}, request(nil), "rejected your credentials"},
 		{admin, Request{Namespace: defaultNamespace, Version: "v1.0.0"}, "--registry is required"},
 		{admin, request(map[string]string{optMonitoring: Enabled}), "install the Prometheus Operator"},
 		{admin, request(map[string]string{optCertManager: Enabled}), "install cert-manager"},
@@ -82,6 +86,7 @@ func (s *APIServer) testRejections(t *testing.T) {
 		require.ErrorContains(t, err, test.want)
 		require.Empty(t, out.String())
 	}
+
 	c, _ := s.connect(t, asUser("reader"))
 	_, err := c.Uninstall(t.Context(), uninstallRequest())
 	require.ErrorContains(t, err, "you lack these permissions")
@@ -96,6 +101,7 @@ func (s *APIServer) testInterruptedInstall(t *testing.T) {
 		_, err := c.Install(t.Context(), request(nil))
 		require.ErrorIs(t, err, errDisconnected)
 	}
+
 	s.install(t, request(nil))
 	want, err := Render(request(nil))
 	require.NoError(t, err)
@@ -103,6 +109,7 @@ func (s *APIServer) testInterruptedInstall(t *testing.T) {
 	for _, o := range want {
 		names = append(names, describe(o))
 	}
+
 	require.ElementsMatch(t, names, slices.Collect(maps.Keys(s.versions(t))))
 	require.NoError(t, s.identities(t).verify(time.Now()))
 }

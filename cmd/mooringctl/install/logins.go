@@ -103,7 +103,8 @@ func describeLogins(policies []*object, granted []types.NamespacedName) (lines [
 		name := policy.GetName()
 		namespace := policy.GetNamespace()
 		engine, _, _ := unstructured.NestedString(policy.Object, "spec", "engine")
-		line := fmt.Sprintf("%s/%s: to remove it, run `kubectl mooring login %[2]s -n %[1]s --remove --engine %[3]s`", namespace, name, engine)
+		line := fmt.Sprintf("%s/%s: to remove it, run `kubectl mooring login %[2]s -n %[1]s --remove --engine %[3]s`", namespace,
+			name, engine)
 
 		secret, _, _ := unstructured.NestedString(policy.Object, "spec", "probe", "secretRef", "name")
 		if secret != "" && secret != name+"-probe" {

@@ -29,6 +29,7 @@ func (rule conflictRule) merge(field string, base, desired, live any) any {
 	if reflect.DeepEqual(base, live) {
 		return desired
 	}
+
 	switch live := live.(type) {
 	case map[string]any:
 		if desired, ok := desired.(map[string]any); ok {
@@ -46,6 +47,7 @@ func (rule conflictRule) merge(field string, base, desired, live any) any {
 			return nil
 		}
 	}
+
 	if rule == keepLive && desired != nil && (live != nil || base != nil) {
 		return live
 	}
@@ -76,10 +78,12 @@ func (rule conflictRule) mergeLists(field string, base, desired, live []any) []a
 			keys = append(keys, key)
 		}
 	}
+
 	itemField := ""
 	if field == "args" {
 		itemField = argumentGroup
 	}
+
 	var merged []any
 	for _, key := range keys {
 		item := rule.merge(itemField, baseItems[key], desiredItems[key], liveItems[key])
@@ -119,6 +123,7 @@ func indexList(field string, list []any) (keys []string, items map[string]any) {
 			data, _ := json.Marshal(withoutDefaults(item)) // the item was decoded from JSON
 			key = string(data)
 		}
+
 		if items[key] == nil {
 			keys = append(keys, key)
 		}
@@ -154,9 +159,11 @@ func differences(field string, desired, live any) []string {
 		if (field == "resources" || field == "nodeSelector") && !reflect.DeepEqual(desired, live) {
 			return []string{field}
 		}
+
 		for key := range desired {
 			names = append(names, differences(key, desired[key], live[key])...)
 		}
+
 		for _, key := range userSettings {
 			if desired[key] == nil && live[key] != nil {
 				names = append(names, key)
@@ -169,6 +176,7 @@ func differences(field string, desired, live any) []string {
 		if len(desiredItems) != len(liveItems) {
 			names = append(names, field)
 		}
+
 		for key, item := range desiredItems {
 			if _, isMap := item.(map[string]any); isMap && liveItems[key] != nil {
 				names = append(names, differences("", item, liveItems[key])...)
@@ -181,6 +189,7 @@ func differences(field string, desired, live any) []string {
 			names = append(names, field)
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }

@@ -26,10 +26,12 @@ func (s oldCluster) testSecureMetrics(t *testing.T) {
 	endpoint := children(child(monitor.Object, "spec"), "endpoints")[0]
 	secret := find(objects, reference("v1", "Secret", defaultNamespace, child(endpoint, "bearerTokenSecret")["name"].(string)))
 	token := s.token(t, secret.GetAnnotations()["kubernetes.io/service-account.name"])
-	tls, scheme := child(endpoint, "tlsConfig"), endpoint["scheme"].(string)
+	tls := child(endpoint, "tlsConfig")
+	scheme := endpoint["scheme"].(string)
 	ca := child(tls, "ca", "secret")
 
-	config, want := "global: {scrape_interval: 2s}\nscrape_configs:\n", map[string]string{}
+	config := "global: {scrape_interval: 2s}\nscrape_configs:\n"
+	want := map[string]string{}
 	const status = "server returned HTTP status "
 	for job, test := range map[string]struct{ scheme, token, want string }{
 		"monitor":       {scheme, token, "up"},

@@ -56,6 +56,7 @@ func (c *Cluster) checkAccess(ctx context.Context, needed []access) error {
 	if ok, err := c.allowed(ctx, everything); ok || err != nil {
 		return err
 	}
+
 	var missing []string
 	checked := map[authorizationv1.ResourceAttributes]bool{}
 	for _, a := range needed {
@@ -67,6 +68,7 @@ func (c *Cluster) checkAccess(ctx context.Context, needed []access) error {
 		if err != nil {
 			return c.apiError("discover "+kind.Kind, err)
 		}
+
 		var denied []string
 		for _, verb := range a.verbs {
 			attributes := authorizationv1.ResourceAttributes{
@@ -76,6 +78,7 @@ func (c *Cluster) checkAccess(ctx context.Context, needed []access) error {
 			if checked[attributes] {
 				continue
 			}
+
 			checked[attributes] = true
 			if ok, err := c.allowed(ctx, attributes); err != nil {
 				return err
@@ -83,6 +86,7 @@ func (c *Cluster) checkAccess(ctx context.Context, needed []access) error {
 				denied = append(denied, verb)
 			}
 		}
+
 		if denied != nil {
 			resource := mapping.Resource.Resource
 			if namespace := a.target.GetNamespace(); namespace != "" {
@@ -91,9 +95,11 @@ func (c *Cluster) checkAccess(ctx context.Context, needed []access) error {
 			missing = append(missing, strings.Join(denied, "/")+" "+resource)
 		}
 	}
+
 	if missing == nil {
 		return nil
 	}
+
 	return fmt.Errorf("you lack these permissions, so nothing was changed: %s; run the command again as a user with "+
 		"the cluster-admin role", abbreviate(missing))
 }
@@ -132,6 +138,7 @@ func (c *Cluster) checkKinds(objects []*object) error {
 			return fmt.Errorf("the cluster does not serve %s (%s), so nothing was changed; %s",
 				kind.Kind, kind.GroupVersion(), remedy)
 		}
+
 		if err != nil {
 			return c.apiError("discover "+kind.Kind, err)
 		}
@@ -156,10 +163,12 @@ func (c *Cluster) checkPrerequisites(ctx context.Context, installed, wanted sett
 			prerequisites = append(prerequisites, prerequisite{optPodKill, reference("v1", kindNamespace, "", namespace)})
 		}
 	}
+
 	for _, p := range prerequisites {
 		if !wanted.has(p.option) || wanted.options[p.option] == installed.options[p.option] {
 			continue
 		}
+
 		live, err := c.get(ctx, p.object)
 		if err != nil {
 			return err

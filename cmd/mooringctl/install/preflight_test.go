@@ -11,6 +11,7 @@ func TestTalosHasNoNodeFaults(t *testing.T) {
 	nodes := make([]corev1.Node, 2)
 	nodes[0].Status.NodeInfo.OSImage = "Ubuntu 24.04 LTS"
 	require.NoError(t, checkBootCapability(nodes))
-	nodes[1].Name, nodes[1].Status.NodeInfo.OSImage = "worker-2", "Talos (v1.13.0)"
+	nodes[1].Name = "worker-2"
+	nodes[1].Status.NodeInfo.OSImage = "Talos (v1.13.0)"
 	require.ErrorContains(t, checkBootCapability(nodes), "node worker-2 runs Talos")
 }

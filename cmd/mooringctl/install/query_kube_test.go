@@ -80,7 +80,9 @@ func (s oldCluster) testQueries(t *testing.T) {
 	pair, err := s.Authority.Issue(apiserver.Subject{Name: "dana"})
 	require.NoError(t, err)
 	config := rest.AnonymousClientConfig(s.Config)
-	config.CertData, config.KeyData, config.QPS = pair.Certificate, pair.Key, -1
+	config.CertData = pair.Certificate
+	config.KeyData = pair.Key
+	config.QPS = -1
 	dana, err := client.New(config, client.Options{Scheme: scheme})
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)

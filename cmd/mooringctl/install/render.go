@@ -42,6 +42,7 @@ func render(s settings) ([]*object, error) {
 	case s.has(optCertManager):
 		k.Resources = []string{"overlays/cert-manager"}
 	}
+
 	for _, o := range Options() {
 		if o.component != "" && s.supports(o) && s.has(o.Name) != o.Default {
 			k.Components = append(k.Components, o.component)
@@ -53,6 +54,7 @@ func render(s settings) ([]*object, error) {
 	if s.usesAdmissionWebhook() {
 		k.Components = append(k.Components, "components/before-1.30/controller")
 	}
+
 	objects, err := kustomize(s, k)
 	if err != nil {
 		return nil, err
@@ -70,6 +72,7 @@ func render(s settings) ([]*object, error) {
 			objects = append(objects, crd)
 		}
 	}
+
 	if s.has(optPodKill) {
 		grant, err := kustomize(s, types.Kustomization{Resources: []string{"podkill/role.yaml"}})
 		if err != nil {
@@ -83,6 +86,7 @@ func render(s settings) ([]*object, error) {
 			}
 		}
 	}
+
 	slices.SortStableFunc(objects, func(a, b *object) int { return cmp.Compare(applyRank(a), applyRank(b)) })
 	return objects, nil
 }
@@ -130,10 +134,12 @@ func kustomize(s settings, k types.Kustomization) ([]*object, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load the embedded manifests: %w", err)
 	}
+
 	resources, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(files, "/")
 	if err != nil {
 		return nil, fmt.Errorf("render the embedded manifests: %w", err)
 	}
+
 	var objects []*object
 	for _, resource := range resources.Resources() {
 		o := &object{}
@@ -144,6 +150,7 @@ func kustomize(s settings, k types.Kustomization) ([]*object, error) {
 		if err != nil {
 			return nil, fmt.Errorf("render %s: %w", resource.CurId(), err)
 		}
+
 		switch o.GetKind() {
 		case "DaemonSet":
 			s.configurePod(o, s.agentImage)
@@ -174,11 +181,13 @@ func manifestFiles(namespace string, k types.Kustomization) (filesys.FileSystem,
 	if err != nil {
 		return nil, err
 	}
+
 	if !slices.Contains(k.Resources, crdDir) {
 		if err := files.WriteFile(path.Join("/", crdDir, "kustomization.yaml"), []byte("resources: []")); err != nil {
 			return nil, err
 		}
 	}
+
 	root, err := json.Marshal(k)
 	if err != nil {
 		return nil, err
@@ -203,11 +212,13 @@ func (s settings) configurePod(workload *object, image string) {
 			}
 		}
 	}
+
 	for _, volume := range children(pod, "volumes") {
 		if claim := child(volume, "persistentVolumeClaim"); claim != nil {
 			claim["claimName"] = s.options[optVolume]
 		}
 	}
+
 	var secrets []any
 	for _, name := range s.list(optPullSecrets) {
 		secrets = append(secrets, map[string]any{"name": name})
@@ -233,6 +244,7 @@ func (s settings) allowEgress(policy *object) {
 	if u, err := url.Parse(s.options[optPrometheus]); err == nil {
 		allow(u)
 	}
+
 	if u, err := url.Parse(s.options[optBucket]); err == nil && u.Query().Has("endpoint") {
 		endpoint := &url.URL{Scheme: "https", Host: u.Query().Get("endpoint")}
 		if u.Query().Get("insecure") == "true" {

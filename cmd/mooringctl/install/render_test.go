@@ -143,6 +143,7 @@ func TestAdoptingTheReleaseGivesTheCurrentManifests(t *testing.T) {
 			require.Subset(t, rules, got.Object["rules"], describe(live))
 			got.Object["rules"] = rules
 		}
+
 		if want.GetKind() == "DaemonSet" { // new flags are appended
 			require.ElementsMatch(t, firstContainer(want.Object)["args"], firstContainer(got.Object)["args"])
 			firstContainer(got.Object)["args"] = firstContainer(want.Object)["args"]
@@ -157,8 +158,10 @@ func TestAdoptionGrantsNewPermissionsButNotThoseThatTheUserRemoved(t *testing.T)
 	role := find(release, reference(rbacV1, "ClusterRole", "", agentName))
 	rules := role.Object["rules"].([]any)
 	added := []any{parse(t, "{apiGroups: [example.com], resources: [widgets], verbs: [list]}")}
-	live, next := role.DeepCopy(), role.DeepCopy()
-	live.Object["rules"], next.Object["rules"] = rules[1:], slices.Concat(added, rules)
+	live := role.DeepCopy()
+	next := role.DeepCopy()
+	live.Object["rules"] = rules[1:]
+	next.Object["rules"] = slices.Concat(added, rules)
 
 	got, err := change{current: next, desired: next}.applyTo(live)
 	require.NoError(t, err)

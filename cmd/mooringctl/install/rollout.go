@@ -23,6 +23,7 @@ func (c *Cluster) WaitReady(ctx context.Context, namespace string, timeout time.
 		if err != nil {
 			return "", err
 		}
+
 		agents, err := watcher.daemonSet(ctx, agentName)
 		if controller != "" && agents != "" {
 			return controller + " and " + agents, err
@@ -60,7 +61,9 @@ func (w *podWatcher) deployment(ctx context.Context, name string) (string, error
 	if d == nil {
 		return "", err
 	}
-	want, status := *d.Spec.Replicas, d.Status
+
+	want := *d.Spec.Replicas
+	status := d.Status
 	if want == 0 && name == controllerName {
 		return "", fmt.Errorf("the controller is scaled to 0 replicas; run `kubectl -n %s scale deployment %s "+
 			"--replicas 2`, then run the command again", w.namespace, name)
@@ -69,10 +72,12 @@ func (w *podWatcher) deployment(ctx context.Context, name string) (string, error
 		status.AvailableReplicas == want {
 		return "", nil
 	}
+
 	ready := min(status.UpdatedReplicas, status.AvailableReplicas)
 	if status.ObservedGeneration < d.Generation {
 		ready = 0
 	}
+
 	cause, err := w.diagnose(ctx, name, d.Spec.Template.Spec)
 	for _, condition := range status.Conditions {
 		if condition.Type == appsv1.DeploymentReplicaFailure && condition.Status == corev1.ConditionTrue {
@@ -91,7 +96,9 @@ func (w *podWatcher) daemonSet(ctx context.Context, name string) (string, error)
 	if d == nil {
 		return "", fmt.Errorf("DaemonSet/%s was deleted during the rollout; run the command again", name)
 	}
-	want, status := d.Status.DesiredNumberScheduled, d.Status
+
+	want := d.Status.DesiredNumberScheduled
+	status := d.Status
 	switch {
 	case status.ObservedGeneration < d.Generation:
 		return name + " (rollout not started)", nil
@@ -100,6 +107,7 @@ func (w *podWatcher) daemonSet(ctx context.Context, name string) (string, error)
 	case status.UpdatedNumberScheduled == want && status.NumberAvailable == want:
 		return "", nil
 	}
+
 	cause, err := w.diagnose(ctx, name, d.Spec.Template.Spec)
 	if cause == "" && status.CurrentNumberScheduled < want {
 		cause = w.lastFailure(ctx, d.UID)
@@ -109,6 +117,7 @@ func (w *podWatcher) daemonSet(ctx context.Context, name string) (string, error)
 			cause = "; nodes that are not ready: " + abbreviate(down)
 		}
 	}
+
 	ready := min(status.UpdatedNumberScheduled, status.NumberAvailable)
 	return fmt.Sprintf("%s (%d of %d nodes ready%s)", name, ready, want, cause), err
 }
@@ -119,6 +128,7 @@ func (w *podWatcher) diagnose(ctx context.Context, workload string, template cor
 	if err != nil {
 		return "", err
 	}
+
 	cause := ""
 	for _, pod := range pods {
 		// The rollout replaces pods of an earlier version, whatever their state is.
@@ -144,6 +154,7 @@ func (w *podWatcher) checkPod(pod corev1.Pod) error {
 				pod.Spec.NodeName, status.Image, waitingReason(*status), w.pullAdvice)
 		}
 	}
+
 	for _, status := range containerStatuses(pod) {
 		key := string(pod.UID) + "/" + status.Name
 		if _, seen := w.restarts[key]; !seen {
@@ -163,6 +174,7 @@ func (w *podWatcher) podProblem(ctx context.Context, pod corev1.Pod) string {
 			return fmt.Sprintf("; pod %s cannot be scheduled: %s", pod.Name, condition.Message)
 		}
 	}
+
 	for _, status := range containerStatuses(pod) {
 		switch waiting := status.State.Waiting; {
 		case waiting == nil:
@@ -218,6 +230,7 @@ func (c *Cluster) retryImagePulls(ctx context.Context, namespace string, workloa
 		if err != nil {
 			return err
 		}
+
 		for _, pod := range pods {
 			// A running pod can have a sidecar that cannot be pulled.
 			running := func(s corev1.ContainerStatus) bool { return s.State.Running != nil }
@@ -239,6 +252,7 @@ func (c *Cluster) unreadyNodes(ctx context.Context) []string {
 	if c.client.List(ctx, &nodes, &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}) != nil {
 		return nil
 	}
+
 	var names []string
 	for _, node := range nodes.Items {
 		for _, condition := range node.Status.Conditions {
@@ -260,6 +274,7 @@ func (c *Cluster) waitForNoPods(
 		if len(pods) == 0 {
 			return "", err
 		}
+
 		var nodes []string
 		for _, pod := range pods {
 			if pod.Spec.NodeName != "" && !slices.Contains(nodes, pod.Spec.NodeName) {

@@ -52,7 +52,10 @@ type Option struct {
 
 // Options lists the optional components and settings.
 func Options() []Option {
-	const agent, controller = false, true
+	const (
+		agent      = false
+		controller = true
+	)
 	switched := func(name, component string, needsController bool, usage string) Option {
 		return Option{Name: name, Usage: usage, Boolean: true, component: component, needsController: needsController}
 	}
@@ -160,12 +163,14 @@ func (r Request) validate() error {
 		return usagef("--registry %q is invalid; specify a host and an optional lowercase path, without a scheme "+
 			"or tag, such as registry.example.com/mooring", r.Registry)
 	}
+
 	s := settings{options: r.Options}
 	for _, fault := range s.list(optNodeFaults) {
 		if !slices.Contains(nodeFaults, fault) {
 			return usagef("--%s: unknown fault %q; choose from %s", optNodeFaults, fault, strings.Join(nodeFaults, ", "))
 		}
 	}
+
 	for _, option := range []string{optPodKill, optPullSecrets, optVolume} {
 		names := s.list(option)
 		if option == optVolume && s.has(option) {
@@ -177,6 +182,7 @@ func (r Request) validate() error {
 			}
 		}
 	}
+
 	if v := r.Options[optPrometheus]; v != "" && !isURL(v, "http", "https") {
 		return usagef("--%s %q is invalid; specify a URL such as http://prometheus.monitoring:9090", optPrometheus, v)
 	}
@@ -196,7 +202,9 @@ func (r Request) tag() string { return cmp.Or(r.Tag, strings.ReplaceAll(r.Versio
 // resolve applies the request to the installed settings, which are empty on the first run.
 func (r Request) resolve(installed settings) (settings, error) {
 	s := installed
-	s.namespace, s.version, s.options = r.Namespace, r.Version, map[string]string{}
+	s.namespace = r.Namespace
+	s.version = r.Version
+	s.options = map[string]string{}
 	maps.Copy(s.options, installed.options)
 	if installed.predatesUsers {
 		delete(s.options, optUsers)
@@ -232,6 +240,7 @@ func (s settings) checkCombination() error {
 			return usagef("--%s requires the controller; omit it or specify --%s=false", o.Name, optAgentOnly)
 		}
 	}
+
 	switch {
 	case s.has(optVolume) && s.has(optBucket):
 		return usagef(`reports go to a volume or to a bucket, not both; specify --%s="" or --%s=""`, optVolume, optBucket)

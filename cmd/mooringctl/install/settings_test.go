@@ -83,6 +83,7 @@ func TestVersionCheck(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, enabledOptions(settings{options: want}), enabledOptions(got), server)
 	}
+
 	_, err := adaptTo(version.MustParseGeneric("v1.29.9"), map[string]string{optBefore130: ""})
 	require.EqualError(t, err, "the cluster runs Kubernetes 1.29.9, so --before-1.30 cannot be turned off; omit the flag")
 	_, err = adaptTo(version.MustParseGeneric("v1.15.0"), nil)

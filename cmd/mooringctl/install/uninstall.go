@@ -193,14 +193,17 @@ func uninstallCandidates(in installation) ([]*object, error) {
 			all.options[o.Name] = Enabled
 		}
 	}
+
 	old, err := render(all)
 	if err != nil {
 		return nil, err
 	}
+
 	// The cluster can have been upgraded since the installation.
 	for _, o := range versionOptions {
 		delete(all.options, o.name)
 	}
+
 	objects, err := render(all)
 	for _, o := range old {
 		if same := find(objects, o); same == nil {
@@ -209,6 +212,7 @@ func uninstallCandidates(in installation) ([]*object, error) {
 			same.SetAPIVersion(o.GetAPIVersion())
 		}
 	}
+
 	objects = slices.DeleteFunc(objects, func(o *object) bool {
 		return o.GetKind() == "DaemonSet" || o.GetKind() == "Deployment"
 	})
@@ -246,6 +250,7 @@ func uninstallAccess(r UninstallRequest, candidates []*object) []access {
 		needed = append(needed, need(reference("v1", "ConfigMap", "", ""), "list", "delete"),
 			need(reference("v1", "PersistentVolumeClaim", r.Namespace, ""), "list"))
 	}
+
 	for _, o := range slices.Concat(candidates, runtimeObjects(r.Namespace)) {
 		if kind := o.GetKind(); r.Purge || kind != kindCRD && kind != kindNamespace {
 			needed = append(needed, need(o, "delete"))
@@ -262,6 +267,7 @@ func (c *Cluster) installedObjects(ctx context.Context, namespace string, candid
 	if err != nil {
 		return nil, err
 	}
+
 	unlabeled = append(unlabeled, runtimeObjects(namespace)...)
 	var objects []*object
 	for i, o := range slices.Concat(unlabeled, candidates) {
@@ -273,6 +279,7 @@ func (c *Cluster) installedObjects(ctx context.Context, namespace string, candid
 			objects = append(objects, live)
 		}
 	}
+
 	topology := topologyReference()
 	topologies, err := c.list(ctx, topology.GetAPIVersion(), topology.GetKind(), client.MatchingLabels{partOfLabel: partOf})
 	return append(objects, topologies...), err
@@ -284,11 +291,13 @@ func (c *Cluster) certificateSecrets(ctx context.Context, namespace string) ([]*
 	if err != nil {
 		return nil, err
 	}
+
 	secrets := []*object{reference("v1", "Secret", namespace, pendingSecret)}
 	ca, err := c.get(ctx, reference("v1", "Secret", namespace, "mooring-ca"))
 	if ca != nil && ca.GetAnnotations()["cert-manager.io/issuer-name"] == "mooring-self-signed" {
 		secrets = append(secrets, ca)
 	}
+
 	for _, id := range ids {
 		if !id.external() || id.secret.Annotations["cert-manager.io/issuer-name"] == "mooring-ca" {
 			secrets = append(secrets, reference("v1", "Secret", namespace, id.secret.Name))
@@ -310,6 +319,7 @@ func (c *Cluster) removeWorkloads(ctx context.Context, r UninstallRequest, deadl
 			return err
 		}
 	}
+
 	down := c.unreadyNodes(ctx) // their pods never terminate
 	for _, o := range workloads {
 		if err := c.waitForNoPods(ctx, r.Namespace, o.GetName(), deadline, down...); err != nil {
@@ -326,6 +336,7 @@ func (c *Cluster) purge(ctx context.Context, objects []*object, deadline time.Ti
 	if err != nil {
 		return false, err
 	}
+
 	doomed = slices.DeleteFunc(doomed, func(o *object) bool {
 		owner := metav1.GetControllerOf(o)
 		return owner == nil || owner.APIVersion != mooringAPI
@@ -342,6 +353,7 @@ func (c *Cluster) purge(ctx context.Context, objects []*object, deadline time.Ti
 			doomed = append(doomed, o)
 		}
 	}
+
 	for _, o := range doomed {
 		if o.GetDeletionTimestamp() == nil {
 			if err := c.remove(ctx, o); err != nil {
@@ -349,6 +361,7 @@ func (c *Cluster) purge(ctx context.Context, objects []*object, deadline time.Ti
 			}
 		}
 	}
+
 	remaining := doomed
 	return len(doomed) > 0, c.waitFor(ctx, deadline, func() (string, error) {
 		for ; len(remaining) > 0; remaining = remaining[1:] {

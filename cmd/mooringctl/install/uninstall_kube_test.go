@@ -50,7 +50,8 @@ func (s *APIServer) testNodeDown(t *testing.T) {
 			"(1 of 2 nodes ready; nodes that are not ready: node2); run the command again when all nodes are available")
 	})
 
-	r.Timeout, r.SkipNodeCleanup = testTimeout, true
+	r.Timeout = testTimeout
+	r.SkipNodeCleanup = true
 	c, _ := s.connect(t)
 	_, err := c.Uninstall(t.Context(), r)
 	require.NoError(t, err)

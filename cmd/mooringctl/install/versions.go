@@ -28,6 +28,7 @@ func adaptTo(server *version.Version, specified map[string]string) (map[string]s
 		return nil, fmt.Errorf("the cluster runs Kubernetes %s, but Mooring requires 1.16 or later; upgrade the cluster",
 			server)
 	}
+
 	options := map[string]string{}
 	maps.Copy(options, specified)
 	for _, o := range versionOptions {
@@ -75,6 +76,7 @@ func (c *Cluster) pendingWebhook(ctx context.Context) (string, error) {
 	if configuration == nil {
 		return "", err
 	}
+
 	pool := reference(mooringAPI, "NodePool", "", "")
 	pool.SetGenerateName("mooring-install-")
 	pool.Object["spec"] = map[string]any{"nodeSelector": map[string]any{}}

@@ -95,6 +95,7 @@ func (s oldCluster) installWithController(t *testing.T) (stop func()) {
 	if s.version < "1.25" {
 		options["pod-security-policy"] = Enabled
 	}
+
 	c, out := s.connect(t)
 	_, err := c.Install(t.Context(), request(options))
 	require.NoError(t, err)
@@ -102,6 +103,7 @@ func (s oldCluster) installWithController(t *testing.T) (stop func()) {
 	if s.version < "1.30" {
 		s.routeWebhook(t, s.port)
 	}
+
 	s.Apply(t, shopUsers)
 	return s.startController(t, s.port)
 }
@@ -203,6 +205,7 @@ func (s oldCluster) testValidation(t *testing.T) {
 			}
 		}
 	}
+
 	for _, test := range []struct{ kind, spec, want string }{
 		{"ChaosExperiment", strings.Replace(freeze, "1m", "25h", 1), "must be from 1s to 24h"},
 		{"ChaosSchedule", yearly + `, windows: [{from: "02:00", to: "02:00"}]`, "spec.windows[0]"},
@@ -216,6 +219,7 @@ func (s oldCluster) testValidation(t *testing.T) {
 		require.ErrorContains(t, err, test.want)
 		require.True(t, apierrors.IsInvalid(err), err)
 	}
+
 	e := s.create(t, "ChaosExperiment", "immutable", suspended)
 	require.ErrorContains(t, mergePatch(t, s.client, e, "spec: {duration: 2m}"), "the spec cannot be changed")
 	require.NoError(t, mergePatch(t, s.client, e, "spec: {abort: true}"))
@@ -225,7 +229,8 @@ func (s oldCluster) testValidation(t *testing.T) {
 const forgedOwner = "metadata: {ownerReferences: [{apiVersion: " + mooringAPI + ", kind: ChaosWorkflow, name: w, uid: w}]}"
 
 func (s oldCluster) testPermissions(t *testing.T) {
-	tester, operator := s.as(t, "tester"), s.as(t, "operator")
+	tester := s.as(t, "tester")
+	operator := s.as(t, "operator")
 	e := resource(t, "ChaosExperiment", "guarded", suspended)
 	// The API server activates role bindings and admission policies asynchronously.
 	kill := strings.Replace(freeze, "freeze", "podKill", 1)
@@ -270,9 +275,12 @@ func (s oldCluster) testOutage(t *testing.T, stop func()) {
 		s.await(t, o, "status.admitted.generation", 1)
 		return o
 	}
-	aborted, deleted := admitted("ChaosExperiment", "aborted", suspended), admitted("ChaosExperiment", "deleted", suspended)
-	resumed, garbled := admitted("ChaosExperiment", "resumed", suspended), admitted("ChaosExperiment", "garbled", suspended)
-	workflow, schedule := admitted("ChaosWorkflow", "drill", pausedDrill), admitted("ChaosSchedule", "yearly", yearly)
+	aborted := admitted("ChaosExperiment", "aborted", suspended)
+	deleted := admitted("ChaosExperiment", "deleted", suspended)
+	resumed := admitted("ChaosExperiment", "resumed", suspended)
+	garbled := admitted("ChaosExperiment", "garbled", suspended)
+	workflow := admitted("ChaosWorkflow", "drill", pausedDrill)
+	schedule := admitted("ChaosSchedule", "yearly", yearly)
 	resize := admitted("InstanceResize", "grow", growth)
 	stop()
 
@@ -371,11 +379,13 @@ func (s oldCluster) testOldHelm(t *testing.T) {
 		require.True(t, apierrors.IsInvalid(s.client.Create(t.Context(), crds[0].DeepCopy(), client.DryRunAll)))
 		s.run(t, "kubectl", "apply", "-k", "../../../deploy/overlays/crds-before-1.30")
 	}
+
 	s.run(t, "helm", "install", "mooring", "../../../deploy/helm/mooring", "-n", defaultNamespace, "--create-namespace",
 		"--set", fmt.Sprint("podSecurityPolicy=", s.version < "1.25"), fmt.Sprint("--skip-crds=", skipCRDs))
 	if s.version < "1.30" {
 		s.routeWebhook(t, s.port)
 	}
+
 	stop := s.startController(t, s.port)
 	err := s.client.Create(t.Context(), resource(t, "MooringConfig", "invalid", ""))
 	require.ErrorContains(t, err, "the name must be mooring")
@@ -391,6 +401,7 @@ func (s oldCluster) testOldKustomize(t *testing.T) {
 			components = append(components, "deploy/components/before-"+c)
 		}
 	}
+
 	require.NoError(t, os.CopyFS(filepath.Join(s.Dir, "overlay/deploy"), os.DirFS("../../../deploy")))
 	overlay := s.write(t, "overlay/kustomization.yaml",
 		"resources: [deploy/base]\ncomponents: ["+strings.Join(components, ", ")+"]")

@@ -12,7 +12,8 @@ import (
 // These match the places at which the scripts ask a user for a password.
 var (
 	psqlPassword  = regexp.MustCompile(`(?m)^-- .*\\password (\w+)$`)
-	mysqlPassword = regexp.MustCompile(`(?m)^(?:-- MariaDB's logs .*\n)?CREATE USER IF NOT EXISTS (\S+) IDENTIFIED BY <your password in quotes>(.*);$`)
+	mysqlPassword = regexp.MustCompile(
+		`(?m)^(?:-- MariaDB's logs .*\n)?CREATE USER IF NOT EXISTS (\S+) IDENTIFIED BY <your password in quotes>(.*);$`)
 )
 
 // The following templates take an account, the options of a new one, and the password or its hashes. They also set the

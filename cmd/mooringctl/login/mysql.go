@@ -70,7 +70,10 @@ func (s Script) forMySQL(parts []probes.Part) string {
 	}
 
 	// Each copy of the script drops the functions, which revokes the earlier grants on them.
-	const ipv4, ipv6 = "mooring@`127.0.0.1`", "mooring@`::1`"
+	const (
+		ipv4 = "mooring@`127.0.0.1`"
+		ipv6 = "mooring@`::1`"
+	)
 	text += strings.ReplaceAll(script, localAccount, ipv4) + strings.ReplaceAll(script, localAccount, ipv6)
 	for _, grant := range functionGrant.FindAllString(script, -1) {
 		text += strings.ReplaceAll(grant, localAccount, localAccount+", "+ipv4) + "\n"
@@ -91,7 +94,8 @@ func (s Script) grantOnDatabases(before, after string) string {
 		return s.grantOnTiDB(before, after)
 	}
 
-	names := "SELECT SCHEMA_NAME FROM information_schema.SCHEMATA\n    WHERE SCHEMA_NAME NOT IN (" + quoted(probes.SystemDatabases(s.Engine), ", ") + ")"
+	names := "SELECT SCHEMA_NAME FROM information_schema.SCHEMATA\n    WHERE SCHEMA_NAME NOT IN (" +
+		quoted(probes.SystemDatabases(s.Engine), ", ") + ")"
 	var revoke string
 	if len(s.Databases) > 0 {
 		names = "SELECT " + quoted(s.Databases, " UNION SELECT ")

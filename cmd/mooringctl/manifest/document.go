@@ -54,17 +54,22 @@ func locate(n *yaml.Node, field string) (*yaml.Node, int) {
 // child follows the first element of a path. Keys can contain dots, so it compares the path with each key.
 func child(n *yaml.Node, path string) (value *yaml.Node, line int, rest string) {
 	for i, item := range n.Content {
-		key, at := strconv.Itoa(i), item.Line
+		key := strconv.Itoa(i)
+		at := item.Line
 		if n.Kind == yaml.MappingNode {
 			if i%2 == 0 {
 				continue
 			}
-			key, at = n.Content[i-1].Value, n.Content[i-1].Line
+			key = n.Content[i-1].Value
+			at = n.Content[i-1].Line
 		}
+
 		for _, prefix := range []string{key, "[" + key + "]"} {
 			after, found := strings.CutPrefix(path, prefix)
 			if found && (after == "" || after[0] == '.' || after[0] == '[') && (value == nil || len(after) < len(rest)) {
-				value, line, rest = item, at, after
+				value = item
+				line = at
+				rest = after
 			}
 		}
 	}

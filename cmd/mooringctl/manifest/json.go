@@ -16,16 +16,19 @@ func parseJSON(text []byte) ([]*yaml.Node, bool) {
 	if !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
 		return nil, false
 	}
+
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	stream := &yaml.Node{}
 	open := []*yaml.Node{stream}
-	line, offset := 1, int64(0)
+	line := 1
+	offset := int64(0)
 	for {
 		token, err := decoder.Token()
 		if err != nil {
 			return stream.Content, errors.Is(err, io.EOF) && len(open) == 1
 		}
+
 		line += bytes.Count(text[offset:decoder.InputOffset()], []byte("\n"))
 		offset = decoder.InputOffset()
 		node := &yaml.Node{Kind: yaml.ScalarNode, Line: line}
@@ -43,6 +46,7 @@ func parseJSON(text []byte) ([]*yaml.Node, bool) {
 		default:
 			setScalar(node, token)
 		}
+
 		parent := open[len(open)-1]
 		parent.Content = append(parent.Content, node)
 		if node.Kind != yaml.ScalarNode {

@@ -22,6 +22,7 @@ func (d *Document) normalize(path string, value any, s *schema.Structural) any {
 	if s == nil {
 		return value
 	}
+
 	switch value := value.(type) {
 	case []any:
 		for i, item := range value {
@@ -29,7 +30,8 @@ func (d *Document) normalize(path string, value any, s *schema.Structural) any {
 		}
 	case map[string]any:
 		for _, key := range slices.Sorted(maps.Keys(value)) {
-			name, member := key, value[key]
+			name := key
+			member := value[key]
 			for known := range s.Properties {
 				if _, present := value[known]; !present && strings.EqualFold(known, key) {
 					name = known

@@ -102,11 +102,17 @@ func TestErrorsNameTheLineFieldValueAndAcceptedForm(t *testing.T) {
 		{edit("namespace:", "namspace:"), `:3: metadata.namspace: unknown field: did you mean namespace?`},
 		{edit("namespace: shop", "labels: {a.b/c: 1.10}"), `:3: metadata.labels.a.b/c: 1.1 must be a string: put the value in quotes`},
 		{edit("name: drill, ", ""), `:3: metadata.name: this field is required`},
-		{edit("300ms", "1s, peers: [web]"), `:8: spec.fault.networkDelay.peers[0]: "web" must be an IP address or a CIDR range, such as 10.1.0.0/16`},
+		{
+			edit("300ms", "1s, peers: [web]"),
+			`:8: spec.fault.networkDelay.peers[0]: "web" must be an IP address or a CIDR range, such as 10.1.0.0/16`,
+		},
 		{edit("300ms", "1s, ports: [70000]"), `:8: spec.fault.networkDelay.ports[0]: 70000 must be less than or equal to 65535`},
 		{edit("300ms", "1s, peerNamespace: web"), `:8: spec.fault.networkDelay: peerNamespace requires peerPods or peerService`},
 		{drill + "  Duration: 1h\n", `:10: spec.Duration: unknown field: did you mean duration?`},
-		{resource("DatabasePolicy", "selector: {matchLabels: {shard: 1}}"), `:5: spec.selector.matchLabels.shard: 1 must be a string: put the value in quotes`},
+		{
+			resource("DatabasePolicy", "selector: {matchLabels: {shard: 1}}"),
+			`:5: spec.selector.matchLabels.shard: 1 must be a string: put the value in quotes`,
+		},
 		{drill + "  duration: 1h\n", `:10: duplicate key "duration", first used on line 9: remove one of them`},
 		{drill + drill, `:10: duplicate key "apiVersion", first used on line 1: separate resources with a line that contains only ---`},
 		{edit("v1alpha1", "v1"), `:1: apiVersion: "mooring.dev/v1" must be mooring.dev/v1alpha1`},
@@ -114,13 +120,28 @@ func TestErrorsNameTheLineFieldValueAndAcceptedForm(t *testing.T) {
 		{drill + "# caf\xe9\n", `:10: the text is not UTF-8 or UTF-16: save the file as UTF-8`},
 		{drill + "---\n[a]\n", `:11: expected a Kubernetes resource with the fields apiVersion and kind`},
 		{"apiVersion: v1\nkind: List\nitem: []\n", `:3: item: unknown field: the resources of a List belong in items`},
-		{"```yaml\n" + drill, `:1: invalid YAML or JSON: found character that cannot start any token; remove the Markdown code fence on line 1`},
-		{"a: b\nc:\u00a0d\ne: f\n", `:2: invalid YAML or JSON: could not find expected ':'; replace the non-breaking space on line 2 with a normal space`},
+		{
+			"```yaml\n" + drill,
+			`:1: invalid YAML or JSON: found character that cannot start any token; remove the Markdown code fence on line 1`,
+		},
+		{
+			"a: b\nc:\u00a0d\ne: f\n",
+			`:2: invalid YAML or JSON: could not find expected ':'; replace the non-breaking space on line 2 with a normal space`,
+		},
 		{"# nothing\n", `: the input contains no resources`},
 		{"a: b\nc: d: e\n", `:2: invalid YAML or JSON: mapping values are not allowed in this context`},
-		{resource("DatabasePolicy", "selector: {matchLabels: {app: db}}\n  engine: PostgreSQL"), `:6: spec.engine: "PostgreSQL" must be postgresql, in lower case`},
-		{schedule("schedule: 61 3 * * *"), `:5: spec.schedule: "61 3 * * *" is not a valid cron expression: end of range (61) above maximum (59): 61`},
-		{schedule("schedule: '@daily'\n  timeZone: Berlin"), `:6: spec.timeZone: "Berlin" must be an IANA time zone, such as Europe/Berlin`},
+		{
+			resource("DatabasePolicy", "selector: {matchLabels: {app: db}}\n  engine: PostgreSQL"),
+			`:6: spec.engine: "PostgreSQL" must be postgresql, in lower case`,
+		},
+		{
+			schedule("schedule: 61 3 * * *"),
+			`:5: spec.schedule: "61 3 * * *" is not a valid cron expression: end of range (61) above maximum (59): 61`,
+		},
+		{
+			schedule("schedule: '@daily'\n  timeZone: Berlin"),
+			`:6: spec.timeZone: "Berlin" must be an IANA time zone, such as Europe/Berlin`,
+		},
 	} {
 		t.Run(row.want, func(t *testing.T) { require.EqualError(t, check(row.text), "drill.yaml"+row.want) })
 	}
@@ -187,6 +208,7 @@ func TestEveryKindHasAValidExample(t *testing.T) {
 			kinds[d.Kind] = true
 		}
 	}
+
 	crds, err := fs.Glob(deploy.Manifests(), "crds/mooring.dev_*.yaml")
 	require.NoError(t, err)
 	require.Len(t, kinds, len(crds))

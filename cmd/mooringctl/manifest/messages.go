@@ -32,13 +32,15 @@ func UnknownField(name string, known []string) string {
 
 // closest returns the candidate that name is probably a misspelling of, or "".
 func closest(name string, candidates []string) string {
-	best, limit := "", min(3, 1+len(name)/3)
+	best := ""
+	limit := min(3, 1+len(name)/3)
 	for _, candidate := range slices.Sorted(slices.Values(candidates)) {
 		if len(name) > 2*len(candidate) {
 			continue
 		}
 		if distance := editDistance(strings.ToLower(name), strings.ToLower(candidate)); distance < limit {
-			best, limit = candidate, distance
+			best = candidate
+			limit = distance
 		}
 	}
 	return best
@@ -49,6 +51,7 @@ func editDistance(a, b string) int {
 	for j := range row {
 		row[j] = j
 	}
+
 	for i := range len(a) {
 		diagonal := row[0]
 		row[0]++
@@ -129,9 +132,11 @@ func (d *Document) describe(err *field.Error) problem {
 			}
 		}
 	}
+
 	if strings.HasPrefix(detail, "a lowercase RFC 1123") {
 		detail = nameForm
 	}
+
 	detail = strings.Replace(detail, "should ", "must ", 1)
 	switch err.Type {
 	case field.ErrorTypeRequired:
@@ -145,10 +150,12 @@ func (d *Document) describe(err *field.Error) problem {
 		}
 		return problem{path, notOneOf(err.BadValue, values)}
 	}
+
 	node, _ := locate(d.root, path)
 	if node == nil || node.Value == "" && node.ShortTag() != "!!str" {
 		return problem{path, detail}
 	}
+
 	value := node.Value
 	if node.ShortTag() == "!!str" {
 		value = quote(value)

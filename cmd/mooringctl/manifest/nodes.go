@@ -58,7 +58,8 @@ func (d *nodeDecoder) decode(n *yaml.Node, depth int, aliased bool) (any, error)
 }
 
 func (d *nodeDecoder) mapping(n *yaml.Node, depth int, aliased bool) (any, error) {
-	object, lines := map[string]any{}, map[string]int{}
+	object := map[string]any{}
+	lines := map[string]int{}
 	var merged []any
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key := n.Content[i]
@@ -73,10 +74,12 @@ func (d *nodeDecoder) mapping(n *yaml.Node, depth int, aliased bool) (any, error
 			}
 			return nil, d.errorf(key, "duplicate key %q, first used on line %d: %s", key.Value, first, hint)
 		}
+
 		lines[key.Value] = key.Line
 		if aliased {
 			d.expanded += len(key.Value)
 		}
+
 		value, err := d.decode(n.Content[i+1], depth+1, aliased)
 		if err != nil {
 			return nil, err
@@ -89,6 +92,7 @@ func (d *nodeDecoder) mapping(n *yaml.Node, depth int, aliased bool) (any, error
 			merged = []any{value}
 		}
 	}
+
 	for _, source := range merged {
 		members, ok := source.(map[string]any)
 		if !ok {
@@ -113,13 +117,16 @@ func (d *nodeDecoder) scalar(n *yaml.Node) (any, error) {
 			return false, nil
 		}
 	}
+
 	if tag := n.ShortTag(); tag == "!!str" || tag == "!!timestamp" {
 		return n.Value, nil
 	}
+
 	var value any
 	if err := n.Decode(&value); err != nil {
 		return nil, d.errorf(n, "%s is not a valid %s", quote(n.Value), n.ShortTag())
 	}
+
 	switch number := value.(type) {
 	case int:
 		return int64(number), nil

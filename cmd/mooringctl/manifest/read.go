@@ -32,15 +32,18 @@ func everyKind(string, string) bool { return true }
 
 // ReadSome is like Read, but tolerates repeated keys inside the resources that the caller does not use, as kubectl does.
 func ReadSome(path string, stdin io.Reader, uses Selection) ([]*Document, error) {
-	name, in := "<stdin>", stdin
+	name := "<stdin>"
+	in := stdin
 	if path != "-" {
 		file, err := os.Open(path)
 		if err != nil {
 			return nil, err
 		}
 		defer file.Close()
-		name, in = path, file
+		name = path
+		in = file
 	}
+
 	data, err := io.ReadAll(io.LimitReader(in, MaxSize+1))
 	if err != nil {
 		return nil, err
@@ -118,6 +121,7 @@ func toUTF8(name string, data []byte) ([]byte, error) {
 		}
 		data = []byte(string(utf16.Decode(units)))
 	}
+
 	text := make([]byte, 0, len(data))
 	number := 0
 	for line := range bytes.Lines(data) {

@@ -20,6 +20,7 @@ func checkShape(path string, value any, s *schema.Structural) []problem {
 	if message := typeMismatch(value, s); message != "" {
 		return []problem{{path, message}}
 	}
+
 	var problems []problem
 	switch value := value.(type) {
 	case []any:

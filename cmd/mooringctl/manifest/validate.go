@@ -49,6 +49,7 @@ func (d *Document) Decode() (runtime.Object, error) {
 	if err != nil || len(problems) == 0 {
 		return object, err
 	}
+
 	omitted := len(problems) > maxProblems
 	problems = problems[:min(len(problems), maxProblems)]
 	slices.SortStableFunc(problems, func(a, b problem) int {
@@ -60,6 +61,7 @@ func (d *Document) Decode() (runtime.Object, error) {
 	for _, p := range slices.Compact(problems) {
 		lines = append(lines, d.Position(p.field)+": "+p.String())
 	}
+
 	if omitted {
 		lines = append(lines, d.Position("")+": further errors are not shown")
 	}
@@ -72,10 +74,12 @@ func Validate(object runtime.Object) error {
 	if err != nil {
 		return err
 	}
+
 	documents, err := Parse("generated resource", text)
 	if err != nil {
 		return err
 	}
+
 	_, problems, err := documents[0].validate()
 	for _, p := range problems {
 		err = errors.Join(err, errors.New(p.String()))
@@ -89,15 +93,18 @@ func (d *Document) validate() (runtime.Object, []problem, error) {
 	if version := v1alpha1.GroupVersion().String(); d.APIVersion != version {
 		return nil, []problem{{"apiVersion", quote(d.APIVersion) + " must be " + version}}, nil
 	}
+
 	typed := resources()[d.Kind]
 	if typed == nil {
 		kinds := slices.Sorted(maps.Keys(resources()))
 		return nil, []problem{{"kind", notOneOf(d.Kind, kinds)}}, nil
 	}
+
 	definition, err := crds.Load(d.Kind)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	object := runtime.DeepCopyJSON(d.Object)
 	delete(object, "status")
 	if slices.Contains(lenientKinds, d.Kind) {
@@ -106,12 +113,14 @@ func (d *Document) validate() (runtime.Object, []problem, error) {
 	if problems := checkShape("", object, definition.Schema); len(problems) > 0 {
 		return nil, problems, nil
 	}
+
 	defaulting.PruneNonNullableNullsWithoutDefaults(object, definition.Schema)
 	// Defaults are left to the cluster, whose CRDs can be of another version.
 	text, err := json.Marshal(object)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	defaulting.Default(object, definition.Schema)
 	var problems []problem
 	errs := checkMetadata(&unstructured.Unstructured{Object: object})
@@ -121,6 +130,7 @@ func (d *Document) validate() (runtime.Object, []problem, error) {
 			break
 		}
 	}
+
 	if len(problems) > 0 {
 		return nil, problems, nil
 	}
@@ -144,6 +154,7 @@ func checkMetadata(object *unstructured.Unstructured) field.ErrorList {
 		nameField = path.Child("generateName")
 		object.SetName(object.GetGenerateName() + "xxxxx")
 	}
+
 	var errs field.ErrorList
 	for _, message := range apivalidation.NameIsDNSSubdomain(object.GetName(), false) {
 		errs = append(errs, field.Invalid(nameField, object.GetName(), message))
@@ -153,6 +164,7 @@ func checkMetadata(object *unstructured.Unstructured) field.ErrorList {
 			errs = append(errs, field.Invalid(path.Child("namespace"), namespace, message))
 		}
 	}
+
 	errs = append(errs, metav1validation.ValidateLabels(object.GetLabels(), path.Child("labels"))...)
 	return append(errs, apivalidation.ValidateAnnotations(object.GetAnnotations(), path.Child("annotations"))...)
 }

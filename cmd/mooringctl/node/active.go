@@ -17,17 +17,21 @@ func (c *client) printActive(in []*agentpb.Instance) error {
 	if len(in) == 0 {
 		return nil
 	}
+
 	fmt.Fprintln(c.out)
 	t := screen.Table(c.out, "INSTANCE", "UP", "ROLE", "READ ONLY", "LAG", "BEHIND", "HEARTBEAT", "PROBES", "NOTE")
 	for _, i := range in {
 		a := i.GetActive()
-		lag, behind, heartbeat := "-", "-", "-"
+		lag := "-"
+		behind := "-"
+		heartbeat := "-"
 		if a.GetLag() != nil {
 			lag = a.GetLag().AsDuration().Round(time.Millisecond).String()
 		}
 		if a.Replicating != nil && !a.GetReplicating() {
 			lag = "stopped"
 		}
+
 		if a.LagBytes != nil {
 			behind = units.Size(int64(a.GetLagBytes()))
 		}

@@ -45,9 +45,11 @@ func (c *client) printReply(r *agentpb.ApplyRequest, reply *agentpb.ApplyReply) 
 	if r.GetDryRun() {
 		verb = "would change"
 	}
+
 	for _, why := range reply.GetReasons() {
 		fmt.Fprintln(c.out, why)
 	}
+
 	for _, l := range reply.GetChanges() {
 		fmt.Fprintf(c.out, "%s: %s\n", verb, l)
 	}
@@ -57,6 +59,7 @@ func (c *client) printReply(r *agentpb.ApplyRequest, reply *agentpb.ApplyReply) 
 	if len(reply.GetChanges()) == 0 {
 		fmt.Fprintln(c.out, "nothing to change")
 	}
+
 	c.printResources(reply.GetInstance(), reply.GetResources())
 	return nil
 }
@@ -67,7 +70,8 @@ func (c *client) printResources(instance string, has *agentpb.Resources) {
 		burst = " (burst " + cpu(b) + ")"
 	}
 	fmt.Fprintf(c.out, "%s: CPU %s%s, memory %s (in use %s), cpus %s, memory nodes %s\n", instance,
-		cpu(has.GetCpuMillicores()), burst, limit(has.GetMemoryLimitBytes()), units.Size(has.GetMemoryInUseBytes()), has.GetCpus(), has.GetMemoryNodes())
+		cpu(has.GetCpuMillicores()), burst, limit(has.GetMemoryLimitBytes()), units.Size(has.GetMemoryInUseBytes()), has.GetCpus(),
+		has.GetMemoryNodes())
 }
 
 func (c *client) pinCommand() *cobra.Command {
@@ -109,6 +113,7 @@ func (c *client) pinCommand() *cobra.Command {
 				id := int32(n)
 				p.Node = &id
 			}
+
 			return c.pin(cmd.Context(), &agentpb.ApplyRequest{
 				Uid: newUID("pin"), Instance: args[0], DryRun: dry, Force: force,
 				Desired: &agentpb.ApplyRequest_Placement{Placement: p},
@@ -153,10 +158,15 @@ func (c *client) resizeCommand() *cobra.Command {
 				if cpuFlag != "" || memoryFlag != "" || abort {
 					return errors.New("--cpu-burst cannot be combined with --cpu, --memory or --abort")
 				}
+
 				return c.apply(cmd.Context(), &agentpb.ApplyRequest{
-					Uid: newUID("burst"), Instance: args[0], DryRun: dry, Desired: &agentpb.ApplyRequest_Burst{Burst: &agentpb.Burst{Percent: percent}},
+					Uid:      newUID("burst"),
+					Instance: args[0],
+					DryRun:   dry,
+					Desired:  &agentpb.ApplyRequest_Burst{Burst: &agentpb.Burst{Percent: percent}},
 				})
 			}
+
 			if abort {
 				if cpuFlag != "" || memoryFlag != "" || dry {
 					return errors.New("--abort cannot be combined with --cpu, --memory or --dry-run")
@@ -172,6 +182,7 @@ func (c *client) resizeCommand() *cobra.Command {
 				}
 				s.CpuMillicores = &m
 			}
+
 			if cmd.Flags().Changed("memory") {
 				b, err := quantity("--memory", memoryFlag, `such as 4Gi or 512Mi`, 0)
 				if err != nil {
@@ -182,6 +193,7 @@ func (c *client) resizeCommand() *cobra.Command {
 			if s.CpuMillicores == nil && s.MemoryBytes == nil {
 				return c.watchLatestResize(cmd.Context(), args[0])
 			}
+
 			r := &agentpb.ApplyRequest{
 				Uid: newUID("resize"), Instance: args[0], DryRun: dry, Force: force, Raw: raw, AboveRed: aboveRed,
 				Desired: &agentpb.ApplyRequest_Size{Size: s},
@@ -189,6 +201,7 @@ func (c *client) resizeCommand() *cobra.Command {
 			if cache && s.MemoryBytes == nil {
 				return errors.New("--cache requires --memory")
 			}
+
 			soak, err := specflags.ParseSoak(length, guards)
 			if err != nil {
 				return err
@@ -196,10 +209,12 @@ func (c *client) resizeCommand() *cobra.Command {
 			if atOnce && !cache && soak == nil {
 				return c.resize(cmd.Context(), r)
 			}
+
 			z := &agentpb.Resize{Size: s, Cache: cache, AtOnce: atOnce}
 			if cmd.Flags().Changed("within") {
 				z.Timeout = durationpb.New(within)
 			}
+
 			r.Desired = &agentpb.ApplyRequest_Resize{Resize: z}
 			if err := setSoak(z, soak); err != nil {
 				return err
@@ -209,17 +224,23 @@ func (c *client) resizeCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&cpuFlag, "cpu", "", "CPU limit in cores, such as 2 or 1500m")
-	f.StringVar(&burst, "cpu-burst", "", "unused CPU time that the instance can save and use later, as a percentage of its limit, such as 50%; 0 disables it")
+	f.StringVar(&burst, "cpu-burst", "",
+		"unused CPU time that the instance can save and use later, as a percentage of its limit, such as 50%; 0 disables it")
 	f.StringVar(&memoryFlag, "memory", "", "memory limit, such as 4Gi or 512Mi")
-	f.BoolVar(&cache, "cache", false, "resize the database cache in proportion to the memory limit; except for TiKV, this requires a login (the agent's --probe-logins or the policy's spec.probe)")
+	f.BoolVar(&cache, "cache", false,
+		"resize the database cache in proportion to the memory limit; except for TiKV, this requires a login (the agent's --probe-logins or the policy's spec.probe)")
 	f.DurationVar(&length, "soak", 0, "how long to monitor the instance at its new size; requires --guard")
-	f.StringArrayVar(&guards, "guard", nil, "threshold that triggers a rollback during --soak, such as max-p99=300%, min-rate=50% or max-memory-stall=10%; can be repeated")
+	f.StringArrayVar(&guards, "guard", nil,
+		"threshold that triggers a rollback during --soak, such as max-p99=300%, min-rate=50% or max-memory-stall=10%; can be repeated")
 	f.DurationVar(&within, "within", 0, "roll back if the resize takes longer than this, not counting --soak (default 30m)")
 	f.BoolVar(&atOnce, "at-once", false, "reduce CPU and memory in one step, with no monitoring unless --soak is set")
 	f.BoolVar(&abort, "abort", false, "roll back the resize that is in progress")
-	f.BoolVar(&force, "force", false, "reduce memory regardless of the server's usage or activity; the kernel may kill the server or swap it out")
-	f.BoolVar(&aboveRed, "above-red", false, "allow a limit that takes the node or a NUMA node above its red threshold; see mooringctl pool")
-	f.BoolVar(&raw, "raw", false, "emergency use only: write a pod's limits directly, although the kubelet manages them and may overwrite them")
+	f.BoolVar(&force, "force", false,
+		"reduce memory regardless of the server's usage or activity; the kernel may kill the server or swap it out")
+	f.BoolVar(&aboveRed, "above-red", false,
+		"allow a limit that takes the node or a NUMA node above its red threshold; see mooringctl pool")
+	f.BoolVar(&raw, "raw", false,
+		"emergency use only: write a pod's limits directly, although the kubelet manages them and may overwrite them")
 	f.BoolVar(&dry, "dry-run", false, "show the changes without applying them")
 	return cmd
 }
@@ -275,6 +296,7 @@ func (c *client) faultStartCommand() *cobra.Command {
 			if duration <= 0 {
 				return fmt.Errorf("--duration %v must be greater than zero", duration)
 			}
+
 			p, err := parseParams(set)
 			if err != nil {
 				return err
@@ -282,6 +304,7 @@ func (c *client) faultStartCommand() *cobra.Command {
 			if uid == "" {
 				uid = newUID(args[0])
 			}
+
 			return c.apply(cmd.Context(), &agentpb.ApplyRequest{
 				Uid: uid, Instance: args[1], DryRun: dry,
 				Desired: &agentpb.ApplyRequest_Fault{Fault: &agentpb.FaultSpec{

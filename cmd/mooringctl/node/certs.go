@@ -64,6 +64,7 @@ func (f *certsFlags) run(out io.Writer) error {
 			asked++
 		}
 	}
+
 	switch {
 	case f.dir == "":
 		return errors.New("certs: --out is required, such as --out certs")
@@ -74,15 +75,20 @@ func (f *certsFlags) run(out io.Writer) error {
 	case asked > 1:
 		return errors.New("certs: --renew, --new-ca and --drop-old-ca cannot be combined; run them one at a time")
 	}
+
 	o := f.options
-	o.Life, o.CALife, o.Now = time.Duration(f.days)*day, time.Duration(f.caDays)*day, time.Now()
+	o.Life = time.Duration(f.days) * day
+	o.CALife = time.Duration(f.caDays) * day
+	o.Now = time.Now()
 	if err := f.make(o); err != nil {
 		return &localError{fmt.Errorf("certs: %w", err)}
 	}
 	if f.format != "table" {
 		return f.printSecrets(out)
 	}
-	fmt.Fprintf(out, "certificates are in %s, valid for %d days; keep %s outside the cluster\n", f.dir, f.days, filepath.Join(f.dir, "ca", "ca.key"))
+
+	fmt.Fprintf(out, "certificates are in %s, valid for %d days; keep %s outside the cluster\n", f.dir, f.days,
+		filepath.Join(f.dir, "ca", "ca.key"))
 	return nil
 }
 
@@ -95,6 +101,7 @@ func (f *certsFlags) make(o certs.Options) error {
 	case f.drop:
 		return certs.DropOldCA(f.dir)
 	}
+
 	err := certs.Create(f.dir, o)
 	if errors.Is(err, certs.ErrExists) {
 		if f.format != "table" {
@@ -113,6 +120,7 @@ func (f *certsFlags) printSecrets(out io.Writer) error {
 	if f.format == "json" {
 		return screen.JSON(out, map[string]any{"apiVersion": "v1", "kind": "List", "items": secrets})
 	}
+
 	for _, s := range secrets {
 		b, err := yaml.Marshal(s)
 		if err != nil {

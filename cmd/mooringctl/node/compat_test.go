@@ -72,7 +72,8 @@ var compatJSONRuns = map[string][]string{
 }
 
 func TestCompatJSONOutput(t *testing.T) {
-	socket, dir := compatServe(t), t.TempDir()
+	socket := compatServe(t)
+	dir := t.TempDir()
 	// A listener that closes each connection stands for an agent that cannot be reached.
 	closing, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

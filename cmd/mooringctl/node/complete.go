@@ -55,6 +55,7 @@ func uniqueNames(all []*agentpb.Instance) []string {
 	for _, i := range all {
 		times[i.GetName()]++
 	}
+
 	var names []string
 	for _, i := range all {
 		name := i.GetName()

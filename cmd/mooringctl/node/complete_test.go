@@ -18,6 +18,7 @@ func TestShellsCompleteInstancesAndFaults(t *testing.T) {
 		require.Zero(t, code, errs)
 		require.Equal(t, strings.Fields(want+" :4"), strings.Fields(out), args)
 	}
+
 	_, out, _ := ctl(socket, "__complete", "fault", "start", "")
 	require.Contains(t, out, "net-delay\n")
 	code, out, _ := ctl("/nonexistent", "__complete", "pin", "")
@@ -32,11 +33,14 @@ func TestShellsCompleteInstancesAndFaults(t *testing.T) {
 }
 
 func TestKubectlAndTheShellOfMooringctlCompleteTheOtherTree(t *testing.T) {
-	for _, argv := range [][]string{{"/usr/bin/kubectl_complete-mooring", "chaos", "work"}, {"mooringctl", "__complete", "kube", "chaos", "work"}} {
+	for _, argv := range [][]string{
+		{"/usr/bin/kubectl_complete-mooring", "chaos", "work"}, {"mooringctl", "__complete", "kube", "chaos", "work"},
+	} {
 		code, out, _ := begin(argv...)
 		require.Zero(t, code)
 		require.Equal(t, "workflow\tRun and manage multi-step chaos workflows\n:4\n", out)
 	}
+
 	away := filepath.Join(t.TempDir(), "config")
 	require.NoError(t, os.WriteFile(away, []byte(config), 0o600))
 	code, out, errs := begin("kubectl_complete-mooring", "--kubeconfig", away, "get", "experiments", "")

@@ -60,6 +60,7 @@ func exists(root *cobra.Command, rest string) error {
 			return err
 		}
 	}
+
 	for _, w := range words {
 		flag, long := strings.CutPrefix(strings.TrimRight(w, ".,"), "--")
 		flag, _, _ = strings.Cut(flag, "=")
@@ -86,13 +87,15 @@ func runs(name, rest string) error {
 }
 
 func TestDocumentedCommandsExist(t *testing.T) {
-	lines, names := 0, 0
+	lines := 0
+	names := 0
 	trees := map[string]*cobra.Command{"mooringctl": tree("mooringctl"), "kubectl mooring": tree("kubectl mooring")}
 	require.NoError(t, filepath.WalkDir("../../..", func(path string, d fs.DirEntry, err error) error {
 		// The changelog tells of commands as they were.
 		if err != nil || d.IsDir() || filepath.Ext(path) != ".md" || d.Name() == "CHANGELOG.md" {
 			return err
 		}
+
 		text, err := os.ReadFile(path)
 		text = usageLine.ReplaceAll(text, nil)
 		for _, block := range blockOfCode.FindAll(text, -1) {
@@ -102,6 +105,7 @@ func TestDocumentedCommandsExist(t *testing.T) {
 				assert.NoError(t, runs(m[1], m[2]), "%s: %s", path, m[0])
 			}
 		}
+
 		for _, m := range named.FindAllStringSubmatch(string(blockOfCode.ReplaceAll(text, nil)), -1) {
 			names++
 			assert.NoError(t, exists(trees[m[1]], m[2]), "%s: %s", path, m[0])
@@ -127,6 +131,7 @@ func TestHelpHasExamplesThatRunAndFlagsThatAreRead(t *testing.T) {
 				}
 				require.NoError(t, runs(m[1], m[2]), m[0])
 			}
+
 			cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 				// What stands in back quotes becomes the name of the value.
 				value, _ := pflag.UnquoteUsage(f)

@@ -28,6 +28,7 @@ func checkExample(line string) error {
 			return err
 		}
 	}
+
 	line = strings.TrimSpace(substitution.ReplaceAllString(line, "resize/name"))
 	var args []string
 	piped := false
@@ -41,6 +42,7 @@ func checkExample(line string) error {
 			args = append(args, strings.Trim(word, `'"`))
 		}
 	}
+
 	for _, program := range []string{"mooringctl", "kubectl mooring"} {
 		if strings.HasPrefix(line, program+" ") {
 			cmd, rest, err := tree(program).Find(args[len(strings.Fields(program)):])
@@ -65,10 +67,12 @@ func TestExamplesCanBePastedIntoAShell(t *testing.T) {
 			}
 		})
 	}
+
 	require.Greater(t, len(examples), 40)
 	for _, k := range chaos.Kinds() {
 		examples = append(examples, infoOf(k).Example)
 	}
+
 	for _, line := range examples {
 		require.NoError(t, checkExample(line), line)
 	}

@@ -98,10 +98,12 @@ func (c *client) faultExplainCommand() *cobra.Command {
 			if !cmd.Flags().Changed("duration") && !recoverable(args[0]) {
 				duration = oneShotDeadline
 			}
+
 			p, err := parseParams(set)
 			if err != nil {
 				return err
 			}
+
 			e, err := chaos.Explain(chaos.Spec{UID: "explained", Kind: args[0], Instance: args[1], Params: p, Duration: duration}, nil)
 			if err != nil {
 				return err
@@ -109,6 +111,7 @@ func (c *client) faultExplainCommand() *cobra.Command {
 			if c.format == "json" {
 				return c.json(map[string]string{"explanation": e.String()})
 			}
+
 			_, err = fmt.Fprint(c.out, labelled(e))
 			return err
 		},
@@ -133,9 +136,19 @@ func labelled(e chaos.Explanation) string {
 
 func infoOf(k chaos.Kind) kindInfo {
 	info := kindInfo{
-		Name: k.Name, Help: k.Help, Family: string(k.Family), Needs: k.Needs, Ending: string(k.Ending),
-		Tier: string(k.Tier()), Recoverable: k.Recoverable(), Resumable: k.Resumable(), Damage: k.MayDamage(), MaxDuration: k.MaxDuration.String(), Params: []paramInfo{},
-		Example: "mooringctl fault start " + k.Name + " orders --duration 30s", longest: k.MaxDuration,
+		Name:        k.Name,
+		Help:        k.Help,
+		Family:      string(k.Family),
+		Needs:       k.Needs,
+		Ending:      string(k.Ending),
+		Tier:        string(k.Tier()),
+		Recoverable: k.Recoverable(),
+		Resumable:   k.Resumable(),
+		Damage:      k.MayDamage(),
+		MaxDuration: k.MaxDuration.String(),
+		Params:      []paramInfo{},
+		Example:     "mooringctl fault start " + k.Name + " orders --duration 30s",
+		longest:     k.MaxDuration,
 	}
 	for _, other := range chaos.Kinds() {
 		if k.Excludes(other) {
@@ -145,9 +158,11 @@ func infoOf(k chaos.Kind) kindInfo {
 			info.Apart = append(info.Apart, other.Name)
 		}
 	}
+
 	if k.ByController || k.WholeNode() {
 		info.Example = "kubectl mooring chaos run --policy orders --fault " + k.Name + " --duration 5m"
 	}
+
 	for _, p := range k.Params {
 		info.Params = append(info.Params, paramInfo{p.Name, p.Help, p.Required, p.Default, p.Example})
 		if p.Required || p.Usual {
@@ -164,6 +179,7 @@ func (c *client) printKinds(all []kindInfo) error {
 		for _, p := range k.Params {
 			params = append(params, p.Name+"="+p.Example)
 		}
+
 		recoverable := "yes"
 		switch {
 		case !k.Recoverable:
@@ -171,15 +187,20 @@ func (c *client) printKinds(all []kindInfo) error {
 		case k.Damage != "":
 			recoverable = "maybe"
 		}
+
 		resumable := "yes"
 		if !k.Resumable {
 			resumable = "no"
 		}
-		screen.CleanRow(t, k.Name, k.Family, k.Ending, recoverable, resumable, k.Needs, k.Tier, units.ExactDuration(k.longest), strings.Join(params, " "))
+
+		screen.CleanRow(t, k.Name, k.Family, k.Ending, recoverable, resumable, k.Needs, k.Tier, units.ExactDuration(k.longest),
+			strings.Join(params, " "))
 	}
+
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)
 	}
+
 	for _, k := range all {
 		fmt.Fprintf(c.out, "\n%s: %s\n", k.Name, strings.TrimSpace(k.Help+" "+k.Damage))
 		for _, p := range k.Params {
@@ -202,6 +223,7 @@ func (c *client) printConflicts(all []kindInfo) error {
 		tens.WriteByte(number[0])
 		ones.WriteByte(number[1])
 	}
+
 	fmt.Fprintf(&b, "%25s%s\n%25s%s\n", "", tens.String(), "", ones.String())
 	for n, k := range all {
 		fmt.Fprintf(&b, "%2d %-22s", n+1, k.Name)
@@ -217,6 +239,7 @@ func (c *client) printConflicts(all []kindInfo) error {
 		}
 		b.WriteString("\n")
 	}
+
 	b.WriteString("x: The two faults cannot be active on one instance at the same time. A node fault excludes all other faults on its node.\n" +
 		"o: The second fault is rejected if both match the same packets or files and one would not take effect. Packet loss always applies.\n" +
 		"   Only the most specific fault delays a packet: by statement, then peer, then port, then all traffic. It must be at least as strong as the others.\n" +

@@ -66,7 +66,8 @@ func (c *client) faultStopCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.BoolVar(&all, "all", false, "stop all active faults")
-	f.StringSliceVar(&agents, "agents", nil, "stop faults on these nodes instead of this one: HOST, HOST:PORT, or @FILE with addresses separated by spaces or newlines")
+	f.StringSliceVar(&agents, "agents", nil,
+		"stop faults on these nodes instead of this one: HOST, HOST:PORT, or @FILE with addresses separated by spaces or newlines")
 	f.StringVar(&o.TLSDir, "tls-dir", "", "directory with the controller's tls.crt, tls.key and ca.crt")
 	f.StringVar(&o.ServerName, "agent-name", "mooring-agent", "DNS name expected in the agents' certificate")
 	return cmd
@@ -80,6 +81,7 @@ func expandAgentFiles(agents []string) (all []string, err error) {
 			all = append(all, a)
 			continue
 		}
+
 		text, err := os.ReadFile(name)
 		if err != nil {
 			return nil, fmt.Errorf("read the list of agents: %w", err)
@@ -99,6 +101,7 @@ func (c *client) stopAll(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		var ended []*agentpb.Fault
 		var errs []error
 		for _, w := range fleet.Withdraw(ctx, a, 0, s.Stoppable()) {
@@ -107,6 +110,7 @@ func (c *client) stopAll(ctx context.Context) error {
 				errs = append(errs, fmt.Errorf("stop %s %s: %s", f.GetKind(), f.GetUid(), fleet.Text(w.Err)))
 				continue
 			}
+
 			ended = append(ended, w.Now)
 			if w.Now.GetPhase() != "ended" {
 				why := "see NOTE above"
@@ -116,6 +120,7 @@ func (c *client) stopAll(ctx context.Context) error {
 				errs = append(errs, fmt.Errorf("%s %s has not ended: %s", f.GetKind(), f.GetUid(), why))
 			}
 		}
+
 		if c.format == "json" {
 			err = c.json(&agentpb.StatusReply{Faults: ended, Time: s.GetTime(), NodeName: s.GetNodeName()})
 		} else if len(ended)+len(errs) == 0 {
@@ -146,19 +151,23 @@ func (c *client) haltAgents(ctx context.Context, o fleet.Options, agents []strin
 			addresses[i] = net.JoinHostPort(strings.Trim(a, "[]"), agentPort)
 		}
 	}
+
 	for i, h := range fleet.Halt(ctx, o, addresses) {
 		results[i] = result{Agent: addresses[i], Ended: h.Ended}
 		if h.Err != nil {
 			results[i].Error = strings.ReplaceAll(fleet.Text(h.Err), "\n", "; ")
 		}
 	}
+
 	// Print failures last, where the user sees them.
 	slices.SortStableFunc(results, func(a, b result) int { return min(1, len(a.Error)) - min(1, len(b.Error)) })
-	t, failed := screen.Table(c.out, "AGENT", "ENDED", "ERROR"), 0
+	t := screen.Table(c.out, "AGENT", "ENDED", "ERROR")
+	failed := 0
 	for _, r := range results {
 		screen.CleanRow(t, r.Agent, len(r.Ended), r.Error)
 		failed += min(1, len(r.Error))
 	}
+
 	printed := t.Flush
 	if c.format == "json" {
 		printed = func() error { return c.json(results) }
@@ -167,7 +176,10 @@ func (c *client) haltAgents(ctx context.Context, o fleet.Options, agents []strin
 		return fmt.Errorf("print: %w", err)
 	}
 	if failed > 0 {
-		return &agentError{codes.Unavailable, fmt.Sprintf("%d of %d agents did not stop all their faults; the remaining faults end at their deadlines", failed, len(agents))}
+		return &agentError{
+			codes.Unavailable, fmt.Sprintf("%d of %d agents did not stop all their faults; the remaining faults end at their deadlines",
+				failed, len(agents)),
+		}
 	}
 	return nil
 }

@@ -32,7 +32,8 @@ func (b *broken) Apply(_ context.Context, r *agentpb.ApplyRequest) (*agentpb.App
 	b.mu.Unlock()
 	f := &agentpb.Fault{Uid: r.GetUid(), Kind: "freeze", Phase: "ended", Reason: "stopped"}
 	if r.GetUid() == "bad" {
-		f.Phase, f.Error = "stuck", "the cgroup is busy"
+		f.Phase = "stuck"
+		f.Error = "the cgroup is busy"
 	}
 	return &agentpb.ApplyReply{Fault: f}, nil
 }
@@ -58,7 +59,8 @@ func TestEveryFaultOfANodeIsStopped(t *testing.T) {
 }
 
 func TestAgentsThatCannotBeHaltedAreNamed(t *testing.T) {
-	code, stdout, stderr := ctl("/nonexistent", "fault", "stop", "--all", "--agents", "127.0.0.1:1,::1", "--tls-dir", t.TempDir(), "--timeout", "5s")
+	code, stdout, stderr := ctl("/nonexistent", "fault", "stop", "--all", "--agents", "127.0.0.1:1,::1", "--tls-dir", t.TempDir(),
+		"--timeout", "5s")
 	require.Equal(t, 1, code)
 	require.Contains(t, stdout, "[::1]:9751")
 	require.Contains(t, stdout, "cannot be reached")

@@ -36,7 +36,8 @@ func Main(version string, argv []string, stdout, stderr io.Writer) int {
 	}
 	// kubectl runs an executable with this name to get shell completions for the plugin.
 	if strings.HasPrefix(base, "kubectl_complete-mooring") {
-		return execute(commands.Command("kubectl mooring", version, stdout, stderr), "kubectl mooring", append([]string{cobra.ShellCompRequestCmd}, argv[1:]...), stderr)
+		return execute(commands.Command("kubectl mooring", version, stdout, stderr), "kubectl mooring",
+			append([]string{cobra.ShellCompRequestCmd}, argv[1:]...), stderr)
 	}
 	return run(version, argv[1:], stdout, stderr)
 }
@@ -46,7 +47,8 @@ func Main(version string, argv []string, stdout, stderr io.Writer) int {
 func run(version string, args []string, stdout, stderr io.Writer) int {
 	// The plugin's command tree provides the completions for `mooringctl kube`.
 	if len(args) > 2 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) && args[1] == "kube" {
-		return execute(commands.Command("mooringctl kube", version, stdout, stderr), "mooringctl kube", append([]string{args[0]}, args[2:]...), stderr)
+		return execute(commands.Command("mooringctl kube", version, stdout, stderr), "mooringctl kube",
+			append([]string{args[0]}, args[2:]...), stderr)
 	}
 	c := &client{out: stdout, version: version}
 	cmd := c.root()
@@ -95,10 +97,12 @@ func execute(cmd *cobra.Command, name string, args []string, stderr io.Writer) i
 		fmt.Fprintf(stderr, "%s: %s\n", name, errorText(err))
 		return cluster.ExitStatus()
 	}
+
 	if errors.Is(err, context.Canceled) {
 		fmt.Fprintf(stderr, "%s: interrupted\n", name)
 		return 1
 	}
+
 	fmt.Fprintf(stderr, "%s: %s\nrun `%s --help` for usage\n", name, errorText(err), ran.CommandPath())
 	return 2
 }
@@ -149,8 +153,10 @@ func (c *client) root() *cobra.Command {
 	f.StringVar(&c.socket, "socket", "/run/mooring/agent.sock", "path of the agent's Unix socket")
 	f.StringVarP(&c.format, "output", "o", "table", "output format: table or json")
 	f.DurationVar(&c.timeout, "timeout", 2*time.Minute, "how long to wait for the agent")
-	cmd.AddCommand(c.statusCommand(), c.instancesCommand(), c.pinCommand(), c.resizeCommand(), c.faultCommand(), c.faultKindsCommand("faults"), c.doctorCommand(),
-		c.topCommand(), c.explainCommand(), c.sessionsCommand(), c.queryPlanCommand(), c.recordsCommand(), c.numaCommand(), c.simulateCommand(), c.profileCommand(), c.adviseCommand(), c.poolCommand(), c.planCommand())
+	cmd.AddCommand(c.statusCommand(), c.instancesCommand(), c.pinCommand(), c.resizeCommand(), c.faultCommand(),
+		c.faultKindsCommand("faults"), c.doctorCommand(),
+		c.topCommand(), c.explainCommand(), c.sessionsCommand(), c.queryPlanCommand(), c.recordsCommand(), c.numaCommand(),
+		c.simulateCommand(), c.profileCommand(), c.adviseCommand(), c.poolCommand(), c.planCommand())
 	c.complete(cmd)
 	return cmd
 }
@@ -163,14 +169,19 @@ func (c *client) call(ctx context.Context, f func(context.Context, agentpb.Agent
 // connect is like call for any of the agent's services.
 func (c *client) connect(ctx context.Context, f func(context.Context, *grpc.ClientConn) error) error {
 	if _, err := os.Stat(c.socket); err != nil {
-		return &agentError{codes.Unavailable, fmt.Sprintf("no agent at %s (%v); check that mooring-agent is running and that --socket is correct", c.socket, errors.Unwrap(err))}
+		return &agentError{
+			codes.Unavailable, fmt.Sprintf("no agent at %s (%v); check that mooring-agent is running and that --socket is correct",
+				c.socket, errors.Unwrap(err)),
+		}
 	}
+
 	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReplyBytes)),
 	}
 	if c.format != "json" { // JSON output escapes control characters itself
 		options = append(options, grpc.WithDefaultCallOptions(grpc.ForceCodec(sanitizingCodec{})))
 	}
+
 	conn, err := grpc.NewClient("unix:"+c.socket, options...)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", c.socket, err)
@@ -188,7 +199,8 @@ func (c *client) connect(ctx context.Context, f func(context.Context, *grpc.Clie
 		case codes.Canceled:
 			text = "interrupted; run `mooringctl status` to see which operations the agent continues"
 		case codes.DeadlineExceeded:
-			text = fmt.Sprintf("the agent did not finish within %s and continues in the background; check `mooringctl status`", units.ExactDuration(c.timeout))
+			text = fmt.Sprintf("the agent did not finish within %s and continues in the background; check `mooringctl status`",
+				units.ExactDuration(c.timeout))
 		}
 		return &agentError{s.Code(), text}
 	}

@@ -32,9 +32,20 @@ func (f *fakeAgent) Apply(_ context.Context, r *agentpb.ApplyRequest) (*agentpb.
 	if f.fail != nil {
 		return nil, f.fail
 	}
-	reply := &agentpb.ApplyReply{Instance: "/db/orders", Changes: []string{`write cpu.max`}, Resources: &agentpb.Resources{CpuMillicores: 1500, Cpus: "0-1"}}
+
+	reply := &agentpb.ApplyReply{
+		Instance:  "/db/orders",
+		Changes:   []string{`write cpu.max`},
+		Resources: &agentpb.Resources{CpuMillicores: 1500, Cpus: "0-1"},
+	}
 	if r.GetFault() != nil || r.GetWithdraw() {
-		reply.Fault = &agentpb.Fault{Uid: r.GetUid(), Kind: "net-delay", Phase: "active", Started: timestamppb.Now(), Deadline: timestamppb.Now()}
+		reply.Fault = &agentpb.Fault{
+			Uid:      r.GetUid(),
+			Kind:     "net-delay",
+			Phase:    "active",
+			Started:  timestamppb.Now(),
+			Deadline: timestamppb.Now(),
+		}
 	}
 	return reply, nil
 }
@@ -43,6 +54,7 @@ func (f *fakeAgent) Status(context.Context, *agentpb.StatusRequest) (*agentpb.St
 	if f.fail != nil {
 		return nil, f.fail
 	}
+
 	node := int32(1)
 	return &agentpb.StatusReply{
 		PolicyDigest: "abc123", Epoch: 77, LimitsWriter: "kubelet",
@@ -180,7 +192,8 @@ func TestRequestsCarryWhatWasTyped(t *testing.T) {
 	d := last("resize orders --cpu 2 --at-once --soak 1m --guard max-p99=300%,for=30s --guard min-rate=50%").GetResize()
 	require.True(t, d.GetAtOnce())
 	require.Equal(t, time.Minute, d.GetSoak().AsDuration())
-	require.Equal(t, []string{"300%", "30s", "50%"}, []string{d.GetLimits()[0].GetMaxP99(), d.GetLimits()[0].GetFor(), d.GetLimits()[1].GetMinRate()})
+	require.Equal(t, []string{"300%", "30s", "50%"},
+		[]string{d.GetLimits()[0].GetMaxP99(), d.GetLimits()[0].GetFor(), d.GetLimits()[1].GetMinRate()})
 	require.True(t, last("resize orders --memory 2Gi --cache").GetResize().GetCache())
 	require.EqualValues(t, 1, last("pin orders --node 1").GetPlacement().GetNode())
 	require.True(t, last("pin orders --node all").GetPlacement().GetAllNodes())
@@ -191,7 +204,8 @@ func TestRequestsCarryWhatWasTyped(t *testing.T) {
 	require.Equal(t, 10*time.Second, r.GetFault().GetDuration().AsDuration())
 	require.True(t, r.GetFault().GetNotAfter().AsTime().After(time.Now().Add(10*time.Second)))
 	require.Equal(t, oneShotDeadline, last("fault start process-kill orders").GetFault().GetDuration().AsDuration())
-	first, second := last("pin orders"), last("pin orders")
+	first := last("pin orders")
+	second := last("pin orders")
 	require.NotEqual(t, first.GetUid(), second.GetUid())
 	r = last("fault stop f1")
 	require.True(t, r.GetWithdraw())
@@ -201,17 +215,25 @@ func TestRequestsCarryWhatWasTyped(t *testing.T) {
 func TestOutputIsATableOrJSON(t *testing.T) {
 	socket := serve(t, &fakeAgent{})
 	for args, says := range map[string][]string{
-		"status":                  {"tracepoint", "fentry refused", "orders", "NUMA NODE", "f1", "policy abc123  controller epoch 77  pod limits written by kubelet"},
-		"instances":               {"orders", "postgresql", "5432", "1Gi", "2ms"},
-		"instances -l":            {"select", "ok", "10", "shop/orders", "primary", "no node; is large enough"},
-		"fault list":              {"f1", "freeze", "ended", "deadline; no hits"},
-		"doctor":                  {"Problems:", "io-error", "refused; by the kernel"},
-		"fault --help":            {"Start, list and stop faults"},
-		"fault start -h":          {"net-delay", "--set delay", "io-error"},
-		"fault kinds":             {"guarded", "process-kill", "no", "memory-pressure", "mooringctl fault start cpu-throttle orders --duration 30s --set cpu=0.5"},
-		"fault kinds --conflicts": {"\n 1 net-delay             o.xooox", "\n15 statement-error       .............oo.", "\n25 freeze", "cannot be active on one instance"},
-		"fault kinds -h":          {"self-expiring", "lifetime-bound", "guarded", "one-shot"},
-		"--help":                  {"Exit status"},
+		"status": {
+			"tracepoint", "fentry refused", "orders", "NUMA NODE", "f1",
+			"policy abc123  controller epoch 77  pod limits written by kubelet",
+		},
+		"instances":      {"orders", "postgresql", "5432", "1Gi", "2ms"},
+		"instances -l":   {"select", "ok", "10", "shop/orders", "primary", "no node; is large enough"},
+		"fault list":     {"f1", "freeze", "ended", "deadline; no hits"},
+		"doctor":         {"Problems:", "io-error", "refused; by the kernel"},
+		"fault --help":   {"Start, list and stop faults"},
+		"fault start -h": {"net-delay", "--set delay", "io-error"},
+		"fault kinds": {
+			"guarded", "process-kill", "no", "memory-pressure", "mooringctl fault start cpu-throttle orders --duration 30s --set cpu=0.5",
+		},
+		"fault kinds --conflicts": {
+			"\n 1 net-delay             o.xooox", "\n15 statement-error       .............oo.", "\n25 freeze",
+			"cannot be active on one instance",
+		},
+		"fault kinds -h": {"self-expiring", "lifetime-bound", "guarded", "one-shot"},
+		"--help":         {"Exit status"},
 		"fault explain net-partition orders --duration 30s": {"The fault lasts 30s", "direction both"},
 		"fault explain process-kill orders":                 {"cannot be rolled back"},
 	} {
@@ -233,7 +255,8 @@ func TestOutputIsATableOrJSON(t *testing.T) {
 
 func TestAnEngineWithoutStatementsDoesNotLookIdle(t *testing.T) {
 	var out bytes.Buffer
-	require.NoError(t, (&client{out: &out}).printInstances([]*agentpb.Instance{{Name: "store", Engine: "tikv"}, {Name: "orders", Engine: "mysql"}}))
+	require.NoError(t,
+		(&client{out: &out}).printInstances([]*agentpb.Instance{{Name: "store", Engine: "tikv"}, {Name: "orders", Engine: "mysql"}}))
 	require.Regexp(t, `store .* - +- +statements are not timed or audited for this engine\n`, out.String())
 	require.Regexp(t, `orders .* 0 +- +-\n`, out.String())
 }

@@ -81,10 +81,12 @@ func (c *client) numaCommand() *cobra.Command {
 				if len(args) > 0 {
 					return c.printMemoryDistribution(ctx, a, args[0])
 				}
+
 				s, err := a.Status(ctx, &agentpb.StatusRequest{})
 				if err != nil {
 					return err
 				}
+
 				nodes, err := viewNodes(s)
 				if err != nil {
 					return err
@@ -107,6 +109,7 @@ func (c *client) printMemoryDistribution(ctx context.Context, a agentpb.AgentCli
 	if c.format == "json" {
 		return c.json(r)
 	}
+
 	t := screen.Table(c.out, "NUMA NODE", "SHARE OF MEMORY")
 	for _, node := range slices.Sorted(maps.Keys(r.GetShares())) {
 		screen.CleanRow(t, node, fmt.Sprintf("%.1f%%", 100*r.GetShares()[node]))
@@ -130,12 +133,14 @@ func viewNodes(s *agentpb.StatusReply) ([]numaNodeView, error) {
 		}
 		return nil, fmt.Errorf("the agent cannot read the NUMA topology: %s; check that its --sys-root is the host's /sys", why)
 	}
+
 	nodes := []numaNodeView{}
 	for _, n := range s.GetNodes() {
 		cpus, err := numa.ParseCPUSet(n.GetCpus())
 		if err != nil {
 			return nil, fmt.Errorf("read CPUs of NUMA node %d: %w", n.GetId(), err)
 		}
+
 		v := numaNodeView{
 			ID: n.GetId(), CPUs: n.GetCpus(), CPUMillicores: int64(cpus.Len()) * 1000,
 			Cores: n.GetCores(), Caches: n.GetCaches(), Interfaces: n.GetInterfaces(), Reserved: n.GetReserved(),
@@ -154,10 +159,18 @@ func viewNodes(s *agentpb.StatusReply) ([]numaNodeView, error) {
 			if here {
 				v.SetAsideMillicores += r.GetCpuMillicores() / int64(on.Len())
 			}
+
 			v.InstanceBytes += bytes
 			v.Instances = append(v.Instances, numaInstanceView{
-				ID: i.GetId(), Name: i.GetName(), Role: i.GetRole(), CPUMillicores: r.GetCpuMillicores(), Bytes: bytes, Confined: numaNode(i), OwnCPUs: i.GetOwnCpus(),
-				Disk: i.GetDisk(), DiskNodes: i.GetDiskNodes(),
+				ID:            i.GetId(),
+				Name:          i.GetName(),
+				Role:          i.GetRole(),
+				CPUMillicores: r.GetCpuMillicores(),
+				Bytes:         bytes,
+				Confined:      numaNode(i),
+				OwnCPUs:       i.GetOwnCpus(),
+				Disk:          i.GetDisk(),
+				DiskNodes:     i.GetDiskNodes(),
 			})
 		}
 		nodes = append(nodes, v)
@@ -169,13 +182,16 @@ func (c *client) printNodes(nodes []numaNodeView) error {
 	for _, n := range nodes {
 		others := max(0, n.TotalBytes-n.FreeBytes-n.InstanceBytes)
 		fmt.Fprintf(c.out, "NUMA node %d, CPUs %s%s\n", n.ID, n.CPUs, n.topologyText())
-		fmt.Fprintf(c.out, "  CPU     [%s] %s of %s CPUs allocated\n", bar(n.CPUMillicores, n.SetAsideMillicores, 0), units.Cores(n.SetAsideMillicores), units.Cores(n.CPUMillicores))
+		fmt.Fprintf(c.out, "  CPU     [%s] %s of %s CPUs allocated\n", bar(n.CPUMillicores, n.SetAsideMillicores, 0),
+			units.Cores(n.SetAsideMillicores), units.Cores(n.CPUMillicores))
 		fmt.Fprintf(c.out, "  memory  [%s] %s instances (#), %s other processes and cache (+), %s free of %s\n",
-			bar(n.TotalBytes, n.InstanceBytes, others), units.Size(n.InstanceBytes), units.Size(others), units.Size(n.FreeBytes), units.Size(n.TotalBytes))
+			bar(n.TotalBytes, n.InstanceBytes, others), units.Size(n.InstanceBytes), units.Size(others), units.Size(n.FreeBytes),
+			units.Size(n.TotalBytes))
 		if n.Cores > 0 { // 0 for a node without CPUs
 			fmt.Fprintf(c.out, "  spare   %s CPUs and %s for new instances, of which %s CPUs and %s are stranded\n",
 				units.Cores(n.RoomMillicores), units.Size(n.RoomBytes), units.Cores(n.StrandedMillicores), units.Size(n.StrandedBytes))
 		}
+
 		if len(n.Instances) > 0 {
 			t := screen.Table(c.out, "  INSTANCE", "ID", "ROLE", "CPU", "MEMORY HERE", "PINNED TO", "DISK")
 			for _, i := range n.Instances {
@@ -195,6 +211,7 @@ func (n *numaNodeView) topologyText() string {
 	if n.Cores == 0 {
 		return ""
 	}
+
 	text := fmt.Sprintf(": %d cores", n.Cores)
 	if len(n.Caches) > 1 {
 		text += fmt.Sprintf(", last-level caches on CPUs %s", strings.Join(n.Caches, " and "))

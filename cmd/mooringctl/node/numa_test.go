@@ -32,7 +32,17 @@ func (*twoNodes) Status(context.Context, *agentpb.StatusRequest) (*agentpb.Statu
 				Id: 0, Cpus: "0-7", TotalBytes: 64 * gib, FreeBytes: 4 * gib, Distances: []int32{10, 21},
 				Cores: 4, Caches: []string{"0-1,4-5", "2-3,6-7"}, Interfaces: []string{"eth0", "eth1"}, RoomMillicores: 4000, Reserved: "0",
 			},
-			{Id: 1, Cpus: "8-15", TotalBytes: 64 * gib, FreeBytes: 60 * gib, Distances: []int32{21, 10}, Cores: 4, Caches: []string{"8-15"}, RoomMillicores: 8000, RoomBytes: 60 * gib},
+			{
+				Id:             1,
+				Cpus:           "8-15",
+				TotalBytes:     64 * gib,
+				FreeBytes:      60 * gib,
+				Distances:      []int32{21, 10},
+				Cores:          4,
+				Caches:         []string{"8-15"},
+				RoomMillicores: 8000,
+				RoomBytes:      60 * gib,
+			},
 		},
 		Instances: []*agentpb.Instance{
 			orders,
@@ -47,7 +57,8 @@ func TestNumaShowsPlacements(t *testing.T) {
 	socket := serve(t, &twoNodes{})
 	code, stdout, stderr := ctl(socket, "numa")
 	require.Zero(t, code, stderr)
-	require.Equal(t, `NUMA node 0, CPUs 0-7: 4 cores, last-level caches on CPUs 0-1,4-5 and 2-3,6-7, CPUs 0 reserved for the system, network eth0 eth1
+	require.Equal(t,
+		`NUMA node 0, CPUs 0-7: 4 cores, last-level caches on CPUs 0-1,4-5 and 2-3,6-7, CPUs 0 reserved for the system, network eth0 eth1
   CPU     [####################....................] 4 of 8 CPUs allocated
   memory  [###############################++++++...] 50Gi instances (#), 10Gi other processes and cache (+), 4Gi free of 64Gi
   spare   4 CPUs and 0 for new instances, of which 4 CPUs and 0 are stranded
@@ -66,7 +77,12 @@ NUMA node 1, CPUs 8-15: 4 cores
 }
 
 func (*twoNodes) Where(_ context.Context, r *agentpb.WhereRequest) (*agentpb.WhereReply, error) {
-	return &agentpb.WhereReply{Instance: "/db/" + r.GetInstance(), Name: r.GetInstance(), Shares: map[int32]float64{1: 0.0213, 0: 0.9787}, LocalShare: new(0.9787)}, nil
+	return &agentpb.WhereReply{
+		Instance:   "/db/" + r.GetInstance(),
+		Name:       r.GetInstance(),
+		Shares:     map[int32]float64{1: 0.0213, 0: 0.9787},
+		LocalShare: new(0.9787),
+	}, nil
 }
 
 func TestNumaShowsWhereTheMemoryOfAnInstanceLies(t *testing.T) {
@@ -83,7 +99,8 @@ func TestAnInstanceOnSeveralNodesIsShownOnEach(t *testing.T) {
 	s, err := (&twoNodes{}).Status(t.Context(), nil)
 	require.NoError(t, err)
 	s.Instances = s.Instances[:1]
-	s.Instances[0].NumaNode, s.Instances[0].NumaNodes = nil, "0-1"
+	s.Instances[0].NumaNode = nil
+	s.Instances[0].NumaNodes = "0-1"
 	nodes, err := viewNodes(s)
 	require.NoError(t, err)
 	for _, n := range nodes {

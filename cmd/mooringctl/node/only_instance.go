@@ -16,15 +16,18 @@ func namedOrOnlyInstance(ctx context.Context, a agentpb.AgentClient, args []stri
 	if len(args) > 0 {
 		return args[0], nil
 	}
+
 	s, err := a.Status(ctx, &agentpb.StatusRequest{})
 	if err != nil {
 		return "", err
 	}
+
 	all := s.GetInstances()
 	isGateway := func(in *agentpb.Instance) bool { return state.Engine(in.GetEngine()).Gateway() }
 	if databases := slices.DeleteFunc(slices.Clone(all), isGateway); len(databases) == 1 {
 		all = databases
 	}
+
 	switch len(all) {
 	case 0:
 		return "", errors.New("no database instances found on this node: check `mooringctl status`")

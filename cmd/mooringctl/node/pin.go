@@ -32,6 +32,7 @@ func (c *client) pin(ctx context.Context, r *agentpb.ApplyRequest) error {
 	}); err != nil {
 		return err
 	}
+
 	if c.format == "json" {
 		c.awaitMoveLatency(ctx, reply)
 		return c.json(reply)
@@ -39,6 +40,7 @@ func (c *client) pin(ctx context.Context, r *agentpb.ApplyRequest) error {
 	if err := c.printReply(r, reply); err != nil {
 		return err
 	}
+
 	c.awaitMoveLatency(ctx, reply)
 	if impact := latencyImpact(reply.GetLastMove()); impact != "" {
 		fmt.Fprintln(c.out, impact)
@@ -57,6 +59,7 @@ func (c *client) showMigration(ctx context.Context, a agentpb.AgentClient, insta
 				return
 			case <-time.After(progressInterval):
 			}
+
 			s, _ := a.Status(ctx, &agentpb.StatusRequest{}) // the pin itself reports errors
 			for _, in := range s.GetInstances() {
 				now := in.GetPlacementError()
@@ -84,10 +87,12 @@ func (c *client) awaitMoveLatency(ctx context.Context, reply *agentpb.ApplyReply
 			return
 		case <-time.After(pollInterval):
 		}
+
 		_ = c.call(ctx, func(ctx context.Context, a agentpb.AgentClient) error { // the loop retries on error
 			s, err := a.Status(ctx, &agentpb.StatusRequest{})
 			for _, in := range s.GetInstances() {
-				if in.GetId() == reply.GetInstance() && proto.Equal(in.GetLastMove().GetBegan(), reply.GetLastMove().GetBegan()) && in.LastMove != nil {
+				if in.GetId() == reply.GetInstance() && proto.Equal(in.GetLastMove().GetBegan(), reply.GetLastMove().GetBegan()) &&
+					in.LastMove != nil {
 					reply.LastMove = in.LastMove
 				}
 			}
@@ -105,9 +110,11 @@ func latencyImpact(m *agentpb.LastMove) string {
 		took *agentpb.StatementTimes
 	}{{"before the move", m.GetBefore()}, {"during it", m.GetDuring()}, {"after it", m.GetAfter()}} {
 		if p.took != nil {
-			parts = append(parts, fmt.Sprintf("p99 %s (median %s) %s", units.RoundedDuration(p.took.GetP99().AsDuration()), units.RoundedDuration(p.took.GetP50().AsDuration()), p.when))
+			parts = append(parts, fmt.Sprintf("p99 %s (median %s) %s", units.RoundedDuration(p.took.GetP99().AsDuration()),
+				units.RoundedDuration(p.took.GetP50().AsDuration()), p.when))
 		}
 	}
+
 	if len(parts) == 0 {
 		return ""
 	}
@@ -118,7 +125,8 @@ func latencyImpact(m *agentpb.LastMove) string {
 func (c *client) printMoves(in []*agentpb.Instance) {
 	for _, i := range in {
 		if impact := latencyImpact(i.GetLastMove()); impact != "" {
-			fmt.Fprintf(c.out, "\n%s moved to NUMA node %s at %s\n  %s\n", i.GetName(), i.GetLastMove().GetTo(), i.GetLastMove().GetBegan().AsTime().Format("2006-01-02 15:04 UTC"), impact)
+			fmt.Fprintf(c.out, "\n%s moved to NUMA node %s at %s\n  %s\n", i.GetName(), i.GetLastMove().GetTo(),
+				i.GetLastMove().GetBegan().AsTime().Format("2006-01-02 15:04 UTC"), impact)
 		}
 	}
 }

@@ -20,7 +20,10 @@ type movingAgent struct {
 }
 
 func tookMillis(p50, p99 int) *agentpb.StatementTimes {
-	return &agentpb.StatementTimes{P50: durationpb.New(time.Duration(p50) * time.Millisecond), P99: durationpb.New(time.Duration(p99) * time.Millisecond)}
+	return &agentpb.StatementTimes{
+		P50: durationpb.New(time.Duration(p50) * time.Millisecond),
+		P99: durationpb.New(time.Duration(p99) * time.Millisecond),
+	}
 }
 
 func (f *movingAgent) Apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
@@ -59,7 +62,8 @@ func (f *slowAgent) Apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentp
 
 func (f *slowAgent) Status(ctx context.Context, r *agentpb.StatusRequest) (*agentpb.StatusReply, error) {
 	s, err := f.fakeAgent.Status(ctx, r)
-	s.Instances[0].Moving, s.Instances[0].PlacementError = true, "its memory is migrating to node 1 (3% done, about 3h30m left)"
+	s.Instances[0].Moving = true
+	s.Instances[0].PlacementError = "its memory is migrating to node 1 (3% done, about 3h30m left)"
 	f.read <- struct{}{}
 	return s, err
 }

@@ -43,6 +43,7 @@ func (c *client) printPlan(moves []*agentpb.PlannedMove) {
 	if len(moves) == 0 {
 		fmt.Fprintln(c.out, "No moves are recommended.")
 	}
+
 	for _, m := range moves {
 		when := moveSchedule(m.GetNodePool(), m)
 		if m.GetNodePool() == "" {
@@ -51,7 +52,8 @@ func (c *client) printPlan(moves []*agentpb.PlannedMove) {
 				when = "at the instance's next start, or with --force: " + m.GetNotNow()
 			}
 		}
-		fmt.Fprintf(c.out, "mooringctl pin %s --node %d\n  gain: %s\n  cost: %s\n  when: %s\n", m.GetInstance(), m.GetTo(), m.GetGain(), cost(m), when)
+		fmt.Fprintf(c.out, "mooringctl pin %s --node %d\n  gain: %s\n  cost: %s\n  when: %s\n", m.GetInstance(), m.GetTo(), m.GetGain(),
+			cost(m), when)
 	}
 }
 
@@ -60,5 +62,6 @@ func cost(m *agentpb.PlannedMove) string {
 	if m.Takes == nil {
 		return copied + "; duration unknown until this agent has migrated memory once"
 	}
-	return fmt.Sprintf("%s, which takes about %v", copied, units.ExactDuration(max(time.Second, m.GetTakes().AsDuration().Round(time.Second))))
+	return fmt.Sprintf("%s, which takes about %v", copied,
+		units.ExactDuration(max(time.Second, m.GetTakes().AsDuration().Round(time.Second))))
 }

@@ -25,9 +25,23 @@ func (p *planning) Plan(context.Context, *agentpb.PlanRequest) (*agentpb.PlanRep
 func TestPlanShowsGainCostAndTime(t *testing.T) {
 	monday := timestamppb.New(time.Date(2026, 3, 9, 2, 0, 0, 0, time.UTC))
 	socket := serve(t, &planning{moves: []*agentpb.PlannedMove{
-		{Instance: "shop/orders-1/pg", From: "0", To: 1, Gain: "memory promised on node 0 falls from 92 % to 61 % (yellow line 80 %)", Bytes: 24 << 30,
-			Takes: durationpb.New(96400 * time.Millisecond), NodePool: "core", NotNow: "it was pinned by hand, until it is given back all nodes", QuietFrom: monday},
-		{Instance: "/db/cache", From: "0-1", To: 0, Gain: "1 more of 16 CPUs and 64 GiB would have room", Bytes: 3 << 30, QuietFrom: monday},
+		{Instance: "shop/orders-1/pg",
+			From:      "0",
+			To:        1,
+			Gain:      "memory promised on node 0 falls from 92 % to 61 % (yellow line 80 %)",
+			Bytes:     24 << 30,
+			Takes:     durationpb.New(96400 * time.Millisecond),
+			NodePool:  "core",
+			NotNow:    "it was pinned by hand, until it is given back all nodes",
+			QuietFrom: monday},
+		{
+			Instance:  "/db/cache",
+			From:      "0-1",
+			To:        0,
+			Gain:      "1 more of 16 CPUs and 64 GiB would have room",
+			Bytes:     3 << 30,
+			QuietFrom: monday,
+		},
 	}})
 	code, stdout, stderr := ctl(socket, "plan")
 	require.Zero(t, code, stderr)

@@ -20,6 +20,7 @@ func (c *client) profileCommand() *cobra.Command {
 	for r := range profile.ResourceCount {
 		names = append(names, r.String())
 	}
+
 	var resource string
 	cmd := &cobra.Command{
 		Use:   "profile INSTANCE",
@@ -33,6 +34,7 @@ func (c *client) profileCommand() *cobra.Command {
 			if !slices.Contains(names, resource) {
 				return fmt.Errorf("invalid --resource %q: use one of %s", resource, strings.Join(names, ", "))
 			}
+
 			return c.callWithTimeout(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error {
 				r, err := a.Profile(ctx, &agentpb.ProfileRequest{Instance: args[0]})
 				if err != nil {
@@ -104,34 +106,44 @@ func (c *client) printPool(p *agentpb.Pool) error {
 		fmt.Fprintln(c.out, "this node has no pool thresholds: set a density class in a NodePool, or start the agent with --pool-class")
 		return nil
 	}
+
 	by := ""
 	if p.GetNodePool() != "" {
 		by = fmt.Sprintf(", set by NodePool %q", p.GetNodePool())
 	}
+
 	fmt.Fprintf(c.out, "density class %s%s\n\n", p.GetClass(), by)
 	t := screen.Table(c.out, "SCOPE", "RESOURCE", "COMMITTED", "CAPACITY", "SHARE", "BLUE", "YELLOW", "RED", "ABOVE")
 	for _, s := range p.GetPlaces() {
-		where, text, above := "machine", cpu, s.GetLevel()
+		where := "machine"
+		text := cpu
+		above := s.GetLevel()
 		if s.NumaNode != nil {
 			where = fmt.Sprintf("NUMA node %d", s.GetNumaNode())
 		}
 		if s.GetResource() != "cpu" {
 			text = units.Size
 		}
+
 		if above == "free" {
 			above = "-"
 		}
+
 		committed := "0"
 		if s.GetCommitted() > 0 {
 			committed = text(s.GetCommitted())
 		}
+
 		percent := func(share float64) string { return fmt.Sprintf("%.0f%%", 100*share) }
-		screen.CleanRow(t, where, s.GetResource(), committed, text(s.GetCapacity()), percent(float64(s.GetCommitted())/float64(max(1, s.GetCapacity()))),
+		screen.CleanRow(t, where, s.GetResource(), committed, text(s.GetCapacity()),
+			percent(float64(s.GetCommitted())/float64(max(1, s.GetCapacity()))),
 			percent(s.GetBlue()), percent(s.GetYellow()), percent(s.GetRed()), above)
 	}
+
 	if err := t.Flush(); err != nil {
 		return err
 	}
+
 	for _, s := range p.GetPlaces() {
 		if s.NumaNode == nil && s.GetReserved() > 0 {
 			text := cpu
@@ -141,10 +153,12 @@ func (c *client) printPool(p *agentpb.Pool) error {
 			fmt.Fprintf(c.out, "\n%s of %s is reserved for resizes in progress\n", text(s.GetReserved()), s.GetResource())
 		}
 	}
+
 	mover := ""
 	if p.GetRebalance() {
 		mover = p.GetNodePool()
 	}
+
 	for _, m := range p.GetMoves() {
 		fmt.Fprintf(c.out, "\nNUMA node %d is above its yellow threshold and node %d has capacity: mooringctl pin %s --node %d\n  %s of memory would move; %s\n",
 			m.GetFrom(), m.GetTo(), m.GetInstance(), m.GetTo(), units.Size(m.GetBytes()), moveSchedule(mover, m))

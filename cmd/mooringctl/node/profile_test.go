@@ -34,12 +34,17 @@ func (p *profiled) Profile(_ context.Context, r *agentpb.ProfileRequest) (*agent
 	for i := range hours {
 		hours[i] = &agentpb.ProfiledHour{Known: true, P95: 1500, Max: 1600}
 	}
-	return &agentpb.ProfileReply{Instance: "shop/orders-0/pg", Resources: []*agentpb.ProfiledResource{{Name: "cpu", KnownHours: 168, Hours: hours}}}, nil
+	return &agentpb.ProfileReply{
+		Instance:  "shop/orders-0/pg",
+		Resources: []*agentpb.ProfiledResource{{Name: "cpu", KnownHours: 168, Hours: hours}},
+	}, nil
 }
 
 func (p *profiled) Advise(_ context.Context, r *agentpb.AdviseRequest) (*agentpb.AdviseReply, error) {
 	p.asked = r
-	return &agentpb.AdviseReply{Advice: []*agentpb.Advice{{Instance: "shop/orders-0/pg", Kind: "lower", Resource: "cpu", Limit: 8000, Proposed: 2000}}}, nil
+	return &agentpb.AdviseReply{
+		Advice: []*agentpb.Advice{{Instance: "shop/orders-0/pg", Kind: "lower", Resource: "cpu", Limit: 8000, Proposed: 2000}},
+	}, nil
 }
 
 func TestAWeekAdviceAndLinesAreShown(t *testing.T) {
@@ -48,15 +53,29 @@ func TestAWeekAdviceAndLinesAreShown(t *testing.T) {
 		Class: "standard",
 		Places: []*agentpb.PoolPlace{
 			{Resource: "cpu", Committed: 2500, Capacity: 12000, Blue: 0.6, Yellow: 0.75, Red: 0.9, Level: "free"},
-			{NumaNode: &node, Resource: "memory", Committed: 14 << 30, Capacity: 16 << 30, Blue: 0.7, Yellow: 0.8, Red: 0.88, Level: "yellow"},
+			{
+				NumaNode:  &node,
+				Resource:  "memory",
+				Committed: 14 << 30,
+				Capacity:  16 << 30,
+				Blue:      0.7,
+				Yellow:    0.8,
+				Red:       0.88,
+				Level:     "yellow",
+			},
 		},
 		Moves: []*agentpb.PoolMove{{Instance: "shop/orders-0/pg", From: 1, To: 0, Bytes: 3 << 30}},
 	}}
 	socket := serve(t, p)
 	for args, says := range map[string][]string{
-		"profile orders":        {"shop/orders-0/pg", "Mon  ██", "Monday 00:00 UTC", "168 of 168 hours"},
-		"advise orders --early": {"LOWER cpu of shop/orders-0/pg from 8.00 CPUs to 2.00 CPUs", "Recommendations are not applied automatically"},
-		"pool":                  {"density class standard", "machine      cpu       2500m      12        21%    60%   75%     90%  -", "NUMA node 1", "88%", "yellow", "mooringctl pin shop/orders-0/pg --node 0", "3Gi of memory would move"},
+		"profile orders": {"shop/orders-0/pg", "Mon  ██", "Monday 00:00 UTC", "168 of 168 hours"},
+		"advise orders --early": {
+			"LOWER cpu of shop/orders-0/pg from 8.00 CPUs to 2.00 CPUs", "Recommendations are not applied automatically",
+		},
+		"pool": {
+			"density class standard", "machine      cpu       2500m      12        21%    60%   75%     90%  -", "NUMA node 1", "88%",
+			"yellow", "mooringctl pin shop/orders-0/pg --node 0", "3Gi of memory would move",
+		},
 	} {
 		t.Run(args, func(t *testing.T) {
 			code, stdout, stderr := ctl(socket, strings.Fields(args)...)
@@ -69,6 +88,7 @@ func TestAWeekAdviceAndLinesAreShown(t *testing.T) {
 			require.True(t, json.Valid([]byte(stdout)), stdout)
 		})
 	}
+
 	require.True(t, p.asked.GetEarly())
 	require.Equal(t, "orders", p.asked.GetInstance())
 	code, _, stderr := ctl(socket, "profile", "ledger")
@@ -89,9 +109,15 @@ func TestPoolSaysWhenAnInstanceIsMoved(t *testing.T) {
 		"the instance's next quiet hour starts on Saturday at 02:00 UTC": {move: &agentpb.PoolMove{QuietFrom: saturday}},
 		`NodePool "core" will start this move in the next few minutes`:   {true, &agentpb.PoolMove{Now: true}, nil},
 		`NodePool "core" will start this move later: it was pinned`:      {true, &agentpb.PoolMove{NotNow: "it was pinned by hand"}, nil},
-		"from NUMA node 1 to 0, 2026-03-07 02:00 UTC: done":              {true, &agentpb.PoolMove{}, &agentpb.PoolMoved{From: 1, Began: saturday}},
-		"02:00 UTC: memory is migrating":                                 {true, &agentpb.PoolMove{}, &agentpb.PoolMoved{From: 1, Began: saturday, Moving: true}},
-		"02:00 UTC: failed: node 0 lacks 3 MiB of memory":                {true, &agentpb.PoolMove{}, &agentpb.PoolMoved{From: 1, Began: saturday, Error: "node 0 lacks 3 MiB of memory"}},
+		"from NUMA node 1 to 0, 2026-03-07 02:00 UTC: done": {
+			true, &agentpb.PoolMove{}, &agentpb.PoolMoved{From: 1, Began: saturday},
+		},
+		"02:00 UTC: memory is migrating": {
+			true, &agentpb.PoolMove{}, &agentpb.PoolMoved{From: 1, Began: saturday, Moving: true},
+		},
+		"02:00 UTC: failed: node 0 lacks 3 MiB of memory": {
+			true, &agentpb.PoolMove{}, &agentpb.PoolMoved{From: 1, Began: saturday, Error: "node 0 lacks 3 MiB of memory"},
+		},
 	} {
 		code, stdout, stderr := ctl(serve(t, &profiled{pool: &agentpb.Pool{
 			Class: "standard", NodePool: "core", Rebalance: row.rebalance, Moves: []*agentpb.PoolMove{row.move}, Last: row.last,

@@ -36,6 +36,7 @@ func (c *client) queryPlan(ctx context.Context, conn *grpc.ClientConn, args []st
 	if err != nil {
 		return err
 	}
+
 	r, err := agentpb.NewPlansClient(conn).QueryPlan(ctx, &agentpb.QueryPlanRequest{Instance: instance, Digest: args[last], Refresh: true})
 	switch {
 	case err != nil:
@@ -45,6 +46,7 @@ func (c *client) queryPlan(ctx context.Context, conn *grpc.ClientConn, args []st
 		view := screen.QueryPlan{Columns: screen.Columns(c.out, 110), Now: time.Now()}
 		_, err = io.WriteString(c.out, screen.Sections(view.Sections(r)...))
 	}
+
 	if err == nil && r.GetUnavailable() != "" {
 		return &agentError{codes.FailedPrecondition, "no current plan: " + r.GetUnavailable()}
 	}

@@ -46,7 +46,8 @@ func (c *client) recordsCommand() *cobra.Command {
 				return c.followRecords(cmd.Context(), f)
 			}
 
-			err := c.callWithTimeout(cmd.Context(), func(ctx context.Context, a agentpb.AgentClient) error { return c.printRecords(ctx, a, f) })
+			err := c.callWithTimeout(cmd.Context(),
+				func(ctx context.Context, a agentpb.AgentClient) error { return c.printRecords(ctx, a, f) })
 			if err != nil {
 				return err
 			}
@@ -54,7 +55,8 @@ func (c *client) recordsCommand() *cobra.Command {
 			return plugin.Conclude(f.verdict())
 		},
 	}
-	cmd.Flags().StringSliceVar(&kinds, "kind", nil, "kinds or classes to show: slow, failed, read, write, ddl, privilege, statement, login, refused, logout, transaction, gap (default: all)")
+	cmd.Flags().StringSliceVar(&kinds, "kind", nil,
+		"kinds or classes to show: slow, failed, read, write, ddl, privilege, statement, login, refused, logout, transaction, gap (default: all)")
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep streaming until interrupted")
 	return cmd
 }
@@ -105,6 +107,7 @@ func (c *client) followRecords(ctx context.Context, f *recordStream) error {
 		if f.lastError != failed.code && c.format != "json" {
 			fmt.Fprintf(c.out, "%s; waiting to reconnect\n", screen.Clean(failed.text))
 		}
+
 		f.lastError = failed.code
 		select {
 		case <-ctx.Done():
@@ -126,7 +129,8 @@ func (c *client) printRecords(ctx context.Context, a agentpb.AgentClient, f *rec
 		fmt.Fprintf(c.out, row, "TIME", "KIND", "CLASS", "INSTANCE", "USER", "CLIENT", "TOOK", "ROWS", "CODE", "STATEMENT")
 	}
 	if head, _ := stream.Header(); head != nil { // without a header, Recv returns the error
-		f.connected, f.lastError = true, codes.OK
+		f.connected = true
+		f.lastError = codes.OK
 		f.unrecorded = head.Get(record.UnrecordedHeader)
 	}
 	for {
@@ -142,7 +146,8 @@ func (c *client) printRecords(ctx context.Context, a agentpb.AgentClient, f *rec
 		f.hadGap = f.hadGap || rec.GetKind() == record.KindGap
 
 		restarted := f.request.GetRun() != 0 && f.request.GetRun() != rec.GetRun()
-		f.request.After, f.request.Run = rec.GetNumber(), rec.GetRun()
+		f.request.After = rec.GetNumber()
+		f.request.Run = rec.GetRun()
 		if c.format == "json" {
 			if err := screen.JSONLine(c.out, rec); err != nil {
 				return err
@@ -156,7 +161,8 @@ func (c *client) printRecords(ctx context.Context, a agentpb.AgentClient, f *rec
 			fmt.Fprintf(c.out, "%d records were missed\n", n)
 		}
 		fmt.Fprintf(c.out, row, rec.GetTime().AsTime().Local().Format("15:04:05.000"), screen.Clean(rec.GetKind()), orDash(rec.GetClass()),
-			screen.Clean(rec.GetInstance()), orDash(rec.GetUser()), orDash(rec.GetClient()), rec.GetDuration().AsDuration().Round(time.Microsecond).String(),
+			screen.Clean(rec.GetInstance()), orDash(rec.GetUser()), orDash(rec.GetClient()),
+			rec.GetDuration().AsDuration().Round(time.Microsecond).String(),
 			orDash(measure.RowsOf(rec)), orDash(rec.GetCode()), screen.Clean(recordText(rec)))
 	}
 }
@@ -171,6 +177,7 @@ func recordText(rec *agentpb.Record) string {
 		}
 		return text
 	}
+
 	var notes []string
 	if rec.GetRole() != "" {
 		notes = append(notes, "role "+rec.GetRole())
@@ -182,15 +189,18 @@ func recordText(rec *agentpb.Record) string {
 		class := split.Largest()
 		notes = append(notes, fmt.Sprintf("%.0f%% %s", 100*split.Share(class), class.Label()))
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(rec.GetTags())) {
 		notes = append(notes, name+"="+rec.GetTags()[name])
 	}
+
 	for _, rule := range rec.GetRules() {
 		notes = append(notes, "rule "+rule)
 	}
 	if rec.GetTraceparent() != "" {
 		notes = append(notes, "traceparent "+rec.GetTraceparent())
 	}
+
 	text := cmp.Or(rec.GetStatement(), rec.GetOperation())
 	if len(notes) == 0 {
 		return text

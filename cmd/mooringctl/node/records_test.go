@@ -70,7 +70,8 @@ func TestRecordsAreShownUntilTheTimeIsOver(t *testing.T) {
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	require.Len(t, lines, 4, out)
 	require.Contains(t, lines[0], "STATEMENT")
-	require.Equal(t, []string{"slow", "read", "/db/orders", "app", "10.0.0.1:4711", "1.5s", "3", "-", "select", "?"}, strings.Fields(lines[1])[1:])
+	require.Equal(t, []string{"slow", "read", "/db/orders", "app", "10.0.0.1:4711", "1.5s", "3", "-", "select", "?"},
+		strings.Fields(lines[1])[1:])
 	require.Equal(t, "5 records were missed", lines[2])
 	require.Equal(t, []string{"logout", "-", "-", "-", "0s", "0", "-"}, strings.Fields(lines[3])[1:])
 }
@@ -125,16 +126,21 @@ func (r *restless) Records(ask *agentpb.RecordsRequest, stream grpc.ServerStream
 	rec := slowRecord()
 	switch len(r.asked) {
 	case 1:
-		rec.Number, rec.Run = 7, 1
+		rec.Number = 7
+		rec.Run = 1
 	case 2:
 		return status.Error(codes.FailedPrecondition, "still probing")
 	case 3:
-		rec.Number, rec.Run, rec.Lost = 12, 1, 4
+		rec.Number = 12
+		rec.Run = 1
+		rec.Lost = 4
 	case 4:
-		rec.Number, rec.Run = 3, 2
+		rec.Number = 3
+		rec.Run = 2
 	default:
 		return status.Error(codes.InvalidArgument, "no such instance")
 	}
+
 	if err := stream.Send(rec); err != nil {
 		return err
 	}
@@ -154,6 +160,7 @@ func TestRecordsGoOnWhereTheyWereWhenTheAgentIsThereAgain(t *testing.T) {
 		}
 		told = append(told, strings.TrimSpace(line))
 	}
+
 	const away = "the agent is stopped; waiting to reconnect"
 	require.Contains(t, told[0], "STATEMENT")
 	require.Contains(t, told[2], away)

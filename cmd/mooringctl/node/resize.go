@@ -30,10 +30,12 @@ func setSoak(r *agentpb.Resize, soak *crdtypes.Soak) error {
 	if soak == nil {
 		return nil
 	}
+
 	length, err := soak.Duration.Parse()
 	if err != nil {
 		return err
 	}
+
 	r.Soak = durationpb.New(length)
 	for _, l := range soak.Limits {
 		g := &agentpb.GuardLimit{MaxP99: l.MaxP99, MaxErrors: l.MaxErrors, MaxThrottled: l.MaxThrottled, MaxMemoryStall: l.MaxMemoryStall}
@@ -63,6 +65,7 @@ func (c *client) resize(ctx context.Context, r *agentpb.ApplyRequest) error {
 	if errors.As(err, &lost) && lost.code == codes.Unavailable && reached.Addr != nil && !r.GetDryRun() {
 		return c.recoverResize(ctx, r)
 	}
+
 	if err != nil {
 		return err
 	}
@@ -79,12 +82,17 @@ func (c *client) recoverResize(ctx context.Context, r *agentpb.ApplyRequest) err
 	if c.format != "json" {
 		fmt.Fprintf(c.out, "the agent exited before it responded; waiting up to %s for it to restart\n", units.ExactDuration(c.timeout))
 	}
+
 	in, err := c.awaitInstance(ctx, r.GetInstance())
 	if err != nil {
 		return err
 	}
-	id, z, asked := in.GetId(), in.GetResizing(), r.GetResize()
-	state, open := crdtypes.ResizeState(z.GetState()), z != nil && z.GetEnded() == nil
+
+	id := in.GetId()
+	z := in.GetResizing()
+	asked := r.GetResize()
+	state := crdtypes.ResizeState(z.GetState())
+	open := z != nil && z.GetEnded() == nil
 	switch {
 	case z.GetUid() == r.GetUid():
 		return c.watchResize(ctx, id, z.GetUid(), false)
@@ -97,6 +105,7 @@ func (c *client) recoverResize(ctx context.Context, r *agentpb.ApplyRequest) err
 	case open:
 		return &localError{fmt.Errorf("another resize of %s is in progress: run `mooringctl resize %[1]s` to see its status", id)}
 	}
+
 	// A single-step resize leaves no status. The restarted agent has either kept it or rolled it back
 	// completely.
 	has := in.GetResources()
@@ -107,6 +116,7 @@ func (c *client) recoverResize(ctx context.Context, r *agentpb.ApplyRequest) err
 	if c.format == "json" {
 		return c.json(&agentpb.ApplyReply{Instance: id, Resources: has})
 	}
+
 	c.printResources(id, has)
 	return nil
 }
@@ -173,6 +183,7 @@ func (c *client) watchResize(ctx context.Context, id, uid string, aborted bool) 
 	if c.format == "json" {
 		out = io.Discard // JSON output contains only the final result
 	}
+
 	bar := screen.NewBar(out)
 	defer bar.Close()
 	f := stepPrinter{out: bar, lines: !bar.Terminal() && c.format != "json"}
@@ -181,9 +192,14 @@ func (c *client) watchResize(ctx context.Context, id, uid string, aborted bool) 
 		z := in.GetResizing()
 		switch {
 		case ctx.Err() != nil:
-			return &localError{fmt.Errorf("stopped watching; the resize continues: run `mooringctl resize %s` to see its status, or add --abort to roll it back", id)}
+			return &localError{
+				fmt.Errorf("stopped watching; the resize continues: run `mooringctl resize %s` to see its status, or add --abort to roll it back", id),
+			}
 		case z == nil && time.Since(lastSeen) > c.timeout:
-			return &localError{errors.Join(fmt.Errorf("no status received for %s in %s; the resize continues whenever the agent is running", id, units.ExactDuration(c.timeout)), err)}
+			return &localError{
+				errors.Join(fmt.Errorf("no status received for %s in %s; the resize continues whenever the agent is running", id,
+					units.ExactDuration(c.timeout)), err),
+			}
 		case z == nil:
 		case z.GetUid() != uid:
 			return &localError{fmt.Errorf("another resize of %s has started in the meantime", id)}
@@ -197,6 +213,7 @@ func (c *client) watchResize(ctx context.Context, id, uid string, aborted bool) 
 				return c.printResizeResult(in, aborted, f.outcome(z))
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(pollInterval):
@@ -255,15 +272,20 @@ func (f *stepPrinter) outcome(z *agentpb.Resizing) string {
 
 func progress(in *agentpb.Instance) screen.Progress {
 	return screen.Progress{
-		Percent: int(in.GetResizing().GetPercent()), Step: in.GetResizing().GetStep(),
-		CPU: float64(in.GetResources().GetCpuMillicores()) / 1000, CPUUsed: in.GetLoad().GetCpuCores(),
-		Memory: in.GetResources().GetMemoryLimitBytes(), InUse: in.GetResources().GetMemoryInUseBytes(), P99: in.GetLoad().GetP99().AsDuration(),
+		Percent: int(in.GetResizing().GetPercent()),
+		Step:    in.GetResizing().GetStep(),
+		CPU:     float64(in.GetResources().GetCpuMillicores()) / 1000,
+		CPUUsed: in.GetLoad().GetCpuCores(),
+		Memory:  in.GetResources().GetMemoryLimitBytes(),
+		InUse:   in.GetResources().GetMemoryInUseBytes(),
+		P99:     in.GetLoad().GetP99().AsDuration(),
 	}
 }
 
 // printResizeResult prints the result of a resize. For an aborted resize, a completed rollback counts as success.
 func (c *client) printResizeResult(in *agentpb.Instance, aborted bool, outcome string) error {
-	z, want := in.GetResizing(), crdtypes.TargetVerified
+	z := in.GetResizing()
+	want := crdtypes.TargetVerified
 	if aborted {
 		want = crdtypes.TargetRolledBack
 	}
@@ -273,9 +295,11 @@ func (c *client) printResizeResult(in *agentpb.Instance, aborted bool, outcome s
 	if c.format == "json" {
 		return c.json(&agentpb.ApplyReply{Instance: in.GetId(), Resources: in.GetResources(), Resizing: z})
 	}
+
 	if aborted {
 		fmt.Fprintln(c.out, outcome)
 	}
+
 	c.printResources(in.GetId(), in.GetResources())
 	return nil
 }

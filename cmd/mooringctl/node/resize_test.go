@@ -39,7 +39,8 @@ func (a *carrier) Apply(_ context.Context, r *agentpb.ApplyRequest) (*agentpb.Ap
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if r.GetResize().GetAbort() {
-		a.state, a.step = "RolledBack", "it was aborted; it has CPU 1000m again"
+		a.state = "RolledBack"
+		a.step = "it was aborted; it has CPU 1000m again"
 	} else {
 		a.uid = r.GetUid()
 	}
@@ -53,14 +54,18 @@ func (a *carrier) Status(context.Context, *agentpb.StatusRequest) (*agentpb.Stat
 	if a.asked == a.away {
 		return nil, status.Error(codes.Unavailable, "it is being started")
 	}
+
 	z := &agentpb.Resizing{Uid: a.uid, State: "Soaking", Step: "watched", Done: a.lines[:min(a.asked, len(a.lines))], Percent: 40}
 	now := time.Now()
 	if a.asked > len(a.lines) && !a.stays {
-		z.State, z.Step, z.Ended = a.state, a.step, timestamppb.New(now.Add(-time.Second))
+		z.State = a.state
+		z.Step = a.step
+		z.Ended = timestamppb.New(now.Add(-time.Second))
 	}
 	if a.looked != nil && a.asked == 1 {
 		close(a.looked)
 	}
+
 	return &agentpb.StatusReply{Time: timestamppb.New(now), Instances: []*agentpb.Instance{
 		{Id: "/db/orders", Name: "orders", Resources: &agentpb.Resources{CpuMillicores: 500}, Resizing: z},
 	}}, nil
@@ -70,7 +75,8 @@ func TestAResizeIsFollowedToItsEnd(t *testing.T) {
 	a := &carrier{lines: []string{"CPU 800m is borne", "CPU 500m is borne"}, state: "Verified", away: 2}
 	code, out, stderr := ctl(serve(t, a), "resize", "orders", "--cpu", "500m")
 	require.Zero(t, code, stderr)
-	require.Equal(t, "CPU 800m is borne\nwatched\nCPU 500m is borne\n/db/orders: CPU 500m, memory none (in use 0), cpus , memory nodes \n", out)
+	require.Equal(t,
+		"CPU 800m is borne\nwatched\nCPU 500m is borne\n/db/orders: CPU 500m, memory none (in use 0), cpus , memory nodes \n", out)
 
 	a = &carrier{state: "Verified"}
 	code, out, stderr = ctl(serve(t, a), "resize", "orders", "--cpu", "500m", "-o", "json")
@@ -109,7 +115,9 @@ type twins struct{ fakeAgent }
 
 func (twins) Status(context.Context, *agentpb.StatusRequest) (*agentpb.StatusReply, error) {
 	z := &agentpb.Resizing{Uid: "earlier"}
-	return &agentpb.StatusReply{Instances: []*agentpb.Instance{{Id: "/a/orders", Name: "orders", Resizing: z}, {Id: "/b/orders", Name: "orders", Resizing: z}}}, nil
+	return &agentpb.StatusReply{
+		Instances: []*agentpb.Instance{{Id: "/a/orders", Name: "orders", Resizing: z}, {Id: "/b/orders", Name: "orders", Resizing: z}},
+	}, nil
 }
 
 func TestReattachRejectsAnAmbiguousName(t *testing.T) {
@@ -129,7 +137,8 @@ func TestInterruptedWatchSaysThatTheResizeContinues(t *testing.T) {
 		cancel()
 	}()
 	cmd := c.resizeCommand()
-	cmd.SilenceErrors, cmd.SilenceUsage = true, true
+	cmd.SilenceErrors = true
+	cmd.SilenceUsage = true
 	cmd.SetArgs(strings.Fields("orders --cpu 500m"))
 	err := cmd.ExecuteContext(ctx)
 	require.ErrorContains(t, err, "stopped watching; the resize continues: run `mooringctl resize /db/orders` to see its status")
@@ -161,7 +170,8 @@ func (a *mortal) Status(context.Context, *agentpb.StatusRequest) (*agentpb.Statu
 		return &agentpb.StatusReply{}, nil // it has not found the instance yet
 	}
 	in := a.left(a.uid.Load().(string))
-	in.Id, in.Name = "/db/orders", "orders"
+	in.Id = "/db/orders"
+	in.Name = "orders"
 	return &agentpb.StatusReply{Time: timestamppb.Now(), Instances: []*agentpb.Instance{in}}, nil
 }
 
@@ -178,7 +188,8 @@ func (a *mortal) ctl(t *testing.T, line string) (code int, stdout, stderr string
 		return g
 	}
 	a.asked = make(chan struct{})
-	first, ended := start(), make(chan struct{})
+	first := start()
+	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		code, stdout, stderr = ctl(socket, strings.Fields(line)...)
@@ -188,6 +199,7 @@ func (a *mortal) ctl(t *testing.T, line string) (code int, stdout, stderr string
 	if a.left != nil {
 		start()
 	}
+
 	<-ended
 	require.EqualValues(t, 1, a.applied.Load(), "nothing is asked for twice")
 	return code, stdout, stderr
@@ -209,18 +221,34 @@ func TestResizeOutcomeSurvivesAnAgentRestart(t *testing.T) {
 		code  int
 		says  string
 	}{
-		"carried on":        {"--cpu 500m", has(500, &agentpb.Resizing{State: "Verified", Done: []string{"CPU 500m is borne"}, Ended: over}), 0, "CPU 500m is borne\n/db/orders: CPU 500m"},
-		"taken back":        {"--cpu 500m", has(1000, &agentpb.Resizing{State: "RolledBack", Step: "it does not bear that", Ended: over}), 1, "mooringctl: it does not bear that"},
-		"not begun":         {"--cpu 500m", has(1000, &agentpb.Resizing{Uid: "earlier", State: "Verified", Ended: over}), 1, "was not applied; it has CPU 1 and memory 1Gi"},
+		"carried on": {
+			"--cpu 500m", has(500, &agentpb.Resizing{State: "Verified", Done: []string{"CPU 500m is borne"}, Ended: over}), 0,
+			"CPU 500m is borne\n/db/orders: CPU 500m",
+		},
+		"taken back": {
+			"--cpu 500m", has(1000, &agentpb.Resizing{State: "RolledBack", Step: "it does not bear that", Ended: over}), 1,
+			"mooringctl: it does not bear that",
+		},
+		"not begun": {
+			"--cpu 500m", has(1000, &agentpb.Resizing{Uid: "earlier", State: "Verified", Ended: over}), 1,
+			"was not applied; it has CPU 1 and memory 1Gi",
+		},
 		"written":           {"--cpu 2 --memory 1073741900", has(2000, nil), 0, "/db/orders: CPU 2,"},
 		"written at once":   {"--cpu 500m --at-once", has(500, nil), 0, "/db/orders: CPU 500m"},
 		"put back":          {"--memory 2Gi", has(1000, nil), 1, "was not applied"},
 		"without its cache": {"--memory 1Gi --cache", has(1000, nil), 1, "was not applied"},
-		"another one":       {"--cpu 500m", has(500, &agentpb.Resizing{Uid: "other", State: "Soaking"}), 1, "another resize of /db/orders is in progress"},
-		"aborted":           {"--abort", has(1000, &agentpb.Resizing{Uid: "earlier", State: "RolledBack", Step: "it was aborted", Ended: over}), 0, "it was aborted\n"},
-		"not aborted":       {"--abort", has(800, &agentpb.Resizing{Uid: "earlier", State: "Soaking"}), 1, "was not aborted and is still in progress"},
-		"no next agent":     {"--cpu 500m --timeout 3s", nil, 1, "no agent has reported orders since"},
-		"a dry run":         {"--cpu 500m --dry-run", nil, 1, "is not responding"},
+		"another one": {
+			"--cpu 500m", has(500, &agentpb.Resizing{Uid: "other", State: "Soaking"}), 1, "another resize of /db/orders is in progress",
+		},
+		"aborted": {
+			"--abort", has(1000, &agentpb.Resizing{Uid: "earlier", State: "RolledBack", Step: "it was aborted", Ended: over}), 0,
+			"it was aborted\n",
+		},
+		"not aborted": {
+			"--abort", has(800, &agentpb.Resizing{Uid: "earlier", State: "Soaking"}), 1, "was not aborted and is still in progress",
+		},
+		"no next agent": {"--cpu 500m --timeout 3s", nil, 1, "no agent has reported orders since"},
+		"a dry run":     {"--cpu 500m --dry-run", nil, 1, "is not responding"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -26,6 +26,7 @@ func (c *client) sessionsCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
+
 				r, err := a.Sessions(ctx, &agentpb.SessionsRequest{Instance: instance})
 				if err != nil {
 					return err
@@ -33,6 +34,7 @@ func (c *client) sessionsCommand() *cobra.Command {
 				if c.format == "json" {
 					return c.json(r)
 				}
+
 				_, err = io.WriteString(c.out, screen.Sessions(r))
 				return err
 			})

@@ -113,7 +113,8 @@ func (s *simulation) run(ctx context.Context, file, only, write string) error {
 		if len(trace) == 0 {
 			return fmt.Errorf("read trace %q: it has no events", file)
 		}
-		s.Days, s.Fill = trace[len(trace)-1].Hour/24+1, 0
+		s.Days = trace[len(trace)-1].Hour/24 + 1
+		s.Fill = 0
 	}
 	s.Events = len(trace)
 	for _, way := range ways {
@@ -135,6 +136,7 @@ func writeTrace(name string, trace []simulate.Event) error {
 	if err != nil {
 		return err
 	}
+
 	w := bufio.NewWriter(f)
 	e := json.NewEncoder(w)
 	for i := range trace {
@@ -149,18 +151,22 @@ func (c *client) printSimulation(s *simulation) error {
 	if c.format == "json" {
 		return c.json(s)
 	}
+
 	fmt.Fprintf(c.out, "%d machines of %d NUMA nodes with %d CPUs and %s; %d days, %d events\n\n",
 		s.Machines, s.Nodes, s.CPUs, units.Size(s.MemoryBytes), s.Days, s.Events)
 	percent := func(share float64) string { return fmt.Sprintf("%.1f%%", 100*share) }
-	t := screen.Table(c.out, "STRATEGY", "STRANDED CPU", "STRANDED MEMORY", "REMOTE", "PLACED", "REJECTED", "TURNED AWAY", "RECREATED", "MOVED",
+	t := screen.Table(c.out, "STRATEGY", "STRANDED CPU", "STRANDED MEMORY", "REMOTE", "PLACED", "REJECTED", "TURNED AWAY",
+		"RECREATED", "MOVED",
 		"MOVES/INSTANCE/MONTH")
 	for _, r := range s.Results {
 		screen.CleanRow(t, r.Way, percent(r.StrandedCPU), percent(r.StrandedMemory), percent(r.Remote),
 			r.Placed, r.Refused, r.TurnedAway, r.Remade, r.Moved, fmt.Sprintf("%.2f", r.MovesPerMonth))
 	}
+
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)
 	}
+
 	fmt.Fprintln(c.out)
 	for _, way := range simulate.Ways() {
 		if slices.ContainsFunc(s.Results, func(r simulate.Result) bool { return r.Way == way.Name }) {

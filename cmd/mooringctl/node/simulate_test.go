@@ -14,9 +14,13 @@ func TestSimulateComparesAllWays(t *testing.T) {
 	const flags = "simulate --machines 5 --days 2"
 	code, stdout, stderr := ctl("/nonexistent/agent.sock", strings.Fields(flags)...)
 	require.Zero(t, code, stderr)
-	for _, s := range []string{"5 machines of 4 NUMA nodes with 32 CPUs and 128Gi; 2 days", "STRANDED CPU", "\nmooring ", "\nkubelet ", "\nrandom ", "kubelet: Topology Manager"} {
+	for _, s := range []string{
+		"5 machines of 4 NUMA nodes with 32 CPUs and 128Gi; 2 days", "STRANDED CPU", "\nmooring ", "\nkubelet ", "\nrandom ",
+		"kubelet: Topology Manager",
+	} {
 		require.Contains(t, stdout, s)
 	}
+
 	var s simulation
 	code, stdout, stderr = ctl("/nonexistent/agent.sock", strings.Fields(flags+" -o json")...)
 	require.Zero(t, code, stderr)

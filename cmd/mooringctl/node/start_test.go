@@ -29,6 +29,7 @@ func TestTheProgramsNameChoosesTheTree(t *testing.T) {
 		require.Contains(t, out, "chaos")
 		require.NotContains(t, out, "--socket")
 	}
+
 	code, out, _ := begin("/bin/mooringctl", "--help")
 	require.Zero(t, code)
 	require.Contains(t, out, "--socket")
@@ -97,24 +98,32 @@ func TestCertsAreMadeOnceAndPrintedAsSecrets(t *testing.T) {
 		require.Len(t, all, 2)
 		return all
 	}
-	first, again, renewed := secrets(), secrets(), secrets("--renew")
+	first := secrets()
+	again := secrets()
+	renewed := secrets("--renew")
 	require.Equal(t, first, again, "printing changes nothing")
 	for name := range first {
 		require.NotEqual(t, first[name].Data["tls.key"], renewed[name].Data["tls.key"])
 		require.Equal(t, first[name].Data["ca.crt"], renewed[name].Data["ca.crt"])
 	}
+
 	code, out, errs = begin("mooringctl", "certs", "--out", dir, "-o", "json")
 	require.Zero(t, code, errs)
 	var list corev1.SecretList
 	require.NoError(t, json.Unmarshal([]byte(out), &list))
 	require.Equal(t, renewed[list.Items[0].Name], list.Items[0])
 	for args, says := range map[string]string{
-		"--out " + dir + " --renew --new-ca": "one at a time", "--days 0 --out x": "at least 1", "": "--out", "--out x -o pdf": "pdf", "extra": "extra",
+		"--out " + dir + " --renew --new-ca": "one at a time",
+		"--days 0 --out x":                   "at least 1",
+		"":                                   "--out",
+		"--out x -o pdf":                     "pdf",
+		"extra":                              "extra",
 	} {
 		code, _, errs := begin(append([]string{"mooringctl", "certs"}, strings.Fields(args)...)...)
 		require.Equal(t, 2, code, args)
 		require.Contains(t, errs, says)
 	}
+
 	code, _, errs = begin("mooringctl", "certs", "--out", filepath.Join(dir, "nothing"), "--renew")
 	require.Equal(t, 1, code)
 	require.Contains(t, errs, "no such file")

@@ -45,6 +45,7 @@ func (c *client) watchStatus(ctx context.Context, a agentpb.AgentClient) error {
 	if err != nil {
 		return err
 	}
+
 	for {
 		s, err := stream.Recv()
 		if ctx.Err() != nil {
@@ -58,6 +59,7 @@ func (c *client) watchStatus(ctx context.Context, a agentpb.AgentClient) error {
 		} else {
 			err = c.printStatus(s)
 		}
+
 		if err != nil {
 			return err
 		}
@@ -68,7 +70,9 @@ func (c *client) printStatus(s *agentpb.StatusReply) error {
 	if c.format == "json" {
 		return c.json(s)
 	}
-	fmt.Fprintf(c.out, "node %s  agent %s  probe %s  %s\n", s.GetNodeName(), s.GetVersion(), s.GetProbe().GetMode(), s.GetTime().AsTime().Local().Format(time.RFC3339))
+
+	fmt.Fprintf(c.out, "node %s  agent %s  probe %s  %s\n", s.GetNodeName(), s.GetVersion(), s.GetProbe().GetMode(),
+		s.GetTime().AsTime().Local().Format(time.RFC3339))
 	if d := s.GetProbe().GetDetail(); d != "" {
 		fmt.Fprintln(c.out, "probe:", d)
 	}
@@ -78,22 +82,27 @@ func (c *client) printStatus(s *agentpb.StatusReply) error {
 	if line := controllerLine(s); line != "" {
 		fmt.Fprintln(c.out, line)
 	}
+
 	for _, r := range s.GetCollectors() {
 		if r.GetError() != "" {
 			fmt.Fprintf(c.out, "collector %s: %s\n", r.GetName(), strings.ReplaceAll(r.GetError(), "\n", "; "))
 		}
 	}
+
 	for _, u := range s.GetUnresolved() {
 		fmt.Fprintln(c.out, "unresolved:", u)
 	}
+
 	fmt.Fprintf(c.out, "%d unrecognized listening processes ignored\n\n", s.GetUnknownListeners())
 	t := screen.Table(c.out, "NUMA NODE", "CPUS", "MEMORY", "FREE", "DISTANCES")
 	for _, n := range s.GetNodes() {
-		screen.CleanRow(t, n.GetId(), n.GetCpus(), units.Size(n.GetTotalBytes()), units.Size(n.GetFreeBytes()), strings.Trim(fmt.Sprint(n.GetDistances()), "[]"))
+		screen.CleanRow(t, n.GetId(), n.GetCpus(), units.Size(n.GetTotalBytes()), units.Size(n.GetFreeBytes()),
+			strings.Trim(fmt.Sprint(n.GetDistances()), "[]"))
 	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
+
 	fmt.Fprintln(c.out)
 	if err := c.printInstances(s.GetInstances()); err != nil {
 		return err
@@ -101,6 +110,7 @@ func (c *client) printStatus(s *agentpb.StatusReply) error {
 	if len(s.GetFaults()) == 0 {
 		return nil
 	}
+
 	fmt.Fprintln(c.out)
 	return c.printFaults(s.GetFaults())
 }
@@ -123,7 +133,9 @@ func controllerLine(s *agentpb.StatusReply) string {
 
 // withStatus reads the agent's status and prints it with table. For JSON output, keep selects the
 // fields.
-func (c *client) withStatus(ctx context.Context, keep func(*agentpb.StatusReply) *agentpb.StatusReply, table func(*agentpb.StatusReply) error) error {
+func (c *client) withStatus(
+	ctx context.Context, keep func(*agentpb.StatusReply) *agentpb.StatusReply, table func(*agentpb.StatusReply) error,
+) error {
 	return c.callWithTimeout(ctx, func(ctx context.Context, a agentpb.AgentClient) error {
 		s, err := a.Status(ctx, &agentpb.StatusRequest{})
 		if err != nil {
@@ -156,15 +168,18 @@ func (c *client) instancesCommand() *cobra.Command {
 				if err := c.printActive(s.GetInstances()); err != nil {
 					return err
 				}
+
 				if err := c.printTLS(s.GetInstances()); err != nil {
 					return err
 				}
+
 				c.printMoves(s.GetInstances())
 				return c.printOperations(s.GetInstances())
 			})
 		},
 	}
-	cmd.Flags().BoolVarP(&long, "long", "l", false, "also show policy settings, active probe results, TLS methods and statements by operation")
+	cmd.Flags().BoolVarP(&long, "long", "l", false,
+		"also show policy settings, active probe results, TLS methods and statements by operation")
 	return cmd
 }
 
@@ -180,10 +195,12 @@ func (c *client) printInstances(in []*agentpb.Instance) error {
 				sum += o.GetSum().AsDuration()
 			}
 		}
+
 		mean := "-"
 		if n > 0 {
 			mean = units.RoundedDuration(sum / time.Duration(n))
 		}
+
 		note := i.GetShared()
 		if note == "" {
 			note = i.GetError()
@@ -194,17 +211,22 @@ func (c *client) printInstances(in []*agentpb.Instance) error {
 		if z := i.GetResizing(); note == "" && z != nil && z.GetEnded() == nil {
 			note = fmt.Sprintf("resizing, %d%%: %s", z.GetPercent(), z.GetStep())
 		}
+
 		note = cmp.Or(note, driftNote(i.GetRuntimeSpec()), tlsNote(i.GetTlsText()))
 		statements := fmt.Sprint(n)
 		if f, known := state.Engine(i.GetEngine()).Facts(); known && f.Wire == "" {
-			statements, note = "-", cmp.Or(note, "statements are not timed or audited for this engine")
+			statements = "-"
+			note = cmp.Or(note, "statements are not timed or audited for this engine")
 		}
+
 		screen.CleanRow(t, i.GetName(), i.GetId(), i.GetEngine(), strings.Trim(fmt.Sprint(i.GetPorts()), "[]"), cpu(r.GetCpuMillicores()),
 			limit(r.GetMemoryLimitBytes()), units.Size(r.GetMemoryInUseBytes()), numaNode(i), share(i), statements, mean, note)
 	}
+
 	if err := t.Flush(); err != nil {
 		return err
 	}
+
 	c.printWarnings(in)
 	return nil
 }
@@ -250,10 +272,12 @@ func (c *client) printOperations(in []*agentpb.Instance) error {
 			if o.GetError() {
 				outcome = "error"
 			}
+
 			var mean time.Duration
 			if o.GetCount() > 0 {
 				mean = o.GetSum().AsDuration() / time.Duration(o.GetCount())
 			}
+
 			unknown := unknownOutcomes(i, o)
 			if unknown == 0 || unknown < o.GetCount() {
 				screen.CleanRow(t, i.GetName(), o.GetName(), outcome, o.GetCount()-unknown, units.RoundedDuration(mean))
@@ -273,6 +297,7 @@ func (c *client) printFaults(faults []*agentpb.Fault) error {
 		if f.GetEnded() != nil {
 			ends = "ended " + f.GetEnded().AsTime().Local().Format(time.TimeOnly)
 		}
+
 		note := strings.TrimSpace(f.GetReason() + " " + f.GetError())
 		if !recoverable(f.GetKind()) {
 			note += "; cannot be rolled back"
@@ -282,6 +307,7 @@ func (c *client) printFaults(faults []*agentpb.Fault) error {
 		if f.GetPhase() == "ended" && f.GetHits() == 0 && slices.Contains([]string{"deadline", "lease", "stopped"}, f.GetReason()) {
 			note += "; no hits"
 		}
+
 		screen.CleanRow(t, f.GetUid(), f.GetKind(), f.GetInstance(), params(f.GetParams()), f.GetPhase(),
 			f.GetStarted().AsTime().Local().Format(time.TimeOnly), ends, f.GetHits(), note)
 	}
@@ -308,9 +334,11 @@ func (c *client) doctorCommand() *cobra.Command {
 				if c.format == "json" {
 					return c.json(r)
 				}
+
 				var found screen.Checkup
 				for _, k := range r.GetCapabilities() {
-					found.Capabilities = append(found.Capabilities, screen.Capability{Name: k.GetName(), OK: k.GetOk(), Detail: k.GetDetail()})
+					found.Capabilities = append(found.Capabilities,
+						screen.Capability{Name: k.GetName(), OK: k.GetOk(), Detail: k.GetDetail()})
 				}
 				return screen.WriteCheckup(c.out, found)
 			})

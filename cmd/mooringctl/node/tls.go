@@ -17,7 +17,9 @@ func tlsNote(x *agentpb.TLSText) string {
 	if x.GetNeededBy() != "" {
 		clients = " for " + x.GetNeededBy()
 	}
-	on, sampled := x.GetState() == state.TLSTextOn, x.GetState() == state.TLSTextSampled
+
+	on := x.GetState() == state.TLSTextOn
+	sampled := x.GetState() == state.TLSTextSampled
 	switch {
 	case x == nil || on && clients == "":
 		return ""

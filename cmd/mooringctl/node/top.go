@@ -91,6 +91,7 @@ func (t *top) run(ctx context.Context, a agentpb.AgentClient) error {
 		f := t.frame(t.show.Sort)
 		return t.print(&f)
 	}
+
 	next := func(ctx context.Context, sort string) (screen.Frame, error) {
 		err := t.sample(ctx, a)
 		return t.frame(sort), err
@@ -106,8 +107,12 @@ func (t *top) wait(ctx context.Context, a agentpb.AgentClient) error {
 	defer tick.Stop()
 	for end := time.Now().Add(t.client.timeout); t.old == nil; {
 		if time.Now().After(end) {
-			return &localError{fmt.Errorf("top: the agent has not refreshed its counters in %s; check `mooringctl status`", units.ExactDuration(t.client.timeout))}
+			return &localError{
+				fmt.Errorf("top: the agent has not refreshed its counters in %s; check `mooringctl status`",
+					units.ExactDuration(t.client.timeout)),
+			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
@@ -131,7 +136,8 @@ func (t *top) sample(ctx context.Context, a agentpb.AgentClient) error {
 	if t.now == nil {
 		t.now = r
 	} else if !r.GetTime().AsTime().Equal(t.now.GetTime().AsTime()) {
-		t.old, t.now = t.now, r
+		t.old = t.now
+		t.now = r
 	}
 	return nil
 }
@@ -144,9 +150,14 @@ func (t *top) frame(sort string) screen.Frame {
 		old = screen.Samples(t.old)
 		interval = max(0, at.Sub(t.old.GetTime().AsTime()))
 	}
+
 	f := screen.Build(old, screen.Samples(t.now), t.show.Digests, sort)
 	f.LimitTransactions(t.show.Transactions)
-	f.Time, f.Node, f.Agent, f.Probe, f.Interval = at, t.now.GetNodeName(), t.now.GetVersion(), t.now.GetProbe().GetMode(), interval.Seconds()
+	f.Time = at
+	f.Node = t.now.GetNodeName()
+	f.Agent = t.now.GetVersion()
+	f.Probe = t.now.GetProbe().GetMode()
+	f.Interval = interval.Seconds()
 	return f
 }
 
@@ -165,6 +176,7 @@ func (c *client) explainCommand() *cobra.Command {
 	for _, l := range explain.Limits() {
 		fmt.Fprintf(&b, "  %s\n", l)
 	}
+
 	cmd := &cobra.Command{
 		Use:   "explain [INSTANCE]",
 		Short: "Diagnose an instance and show findings, evidence and next steps",
@@ -182,6 +194,7 @@ func (c *client) explainCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
+
 				r, err := a.Explain(ctx, &agentpb.ExplainRequest{Instance: instance, Since: durationpb.New(since)})
 				if err != nil {
 					return err

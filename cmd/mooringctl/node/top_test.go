@@ -28,6 +28,7 @@ func (f *fakeAgent) Counters(_ context.Context, r *agentpb.CountersRequest) (*ag
 	if i := r.GetInstance(); i != "" && i != "orders" {
 		return nil, status.Error(codes.InvalidArgument, `unknown instance "`+i+`"`)
 	}
+
 	n := ticks.Add(1)
 	calls := func(n int64) *agentpb.CountedCalls {
 		return &agentpb.CountedCalls{Calls: uint64(n), Busy: durationpb.New(time.Duration(n) * time.Millisecond)}
@@ -45,10 +46,20 @@ func (f *fakeAgent) Explain(_ context.Context, r *agentpb.ExplainRequest) (*agen
 	if f.fail != nil {
 		return nil, f.fail
 	}
+
 	return &agentpb.ExplainReply{
 		Instance: r.GetInstance(), From: timestamppb.New(time.Now().Add(-r.GetSince().AsDuration())), To: timestamppb.Now(),
-		Findings: []*agentpb.Finding{{Kind: "errors", Severity: "warning", Title: "errors rose", Since: timestamppb.Now(), Evidence: []string{"40001 9 times"}, Next: "look"}},
-		Checked:  []string{"CPU: 1 core"},
+		Findings: []*agentpb.Finding{
+			{
+				Kind:     "errors",
+				Severity: "warning",
+				Title:    "errors rose",
+				Since:    timestamppb.Now(),
+				Evidence: []string{"40001 9 times"},
+				Next:     "look",
+			},
+		},
+		Checked: []string{"CPU: 1 core"},
 	}, nil
 }
 
@@ -85,6 +96,7 @@ func TestExplainPrintsAPageOrJSON(t *testing.T) {
 	for _, s := range []string{"WARNING errors rose", "- 40001 9 times", "next: look", "Checked:", "1 warning in the last 10m"} {
 		require.Contains(t, out, s)
 	}
+
 	code, out, errs = ctl(socket, "explain", "orders", "-o", "json")
 	require.Zero(t, code, errs)
 	require.True(t, json.Valid([]byte(out)))

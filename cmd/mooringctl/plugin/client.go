@@ -130,22 +130,27 @@ func connect(c *Client) (*Session, error) {
 	if clientcmd.IsEmptyConfig(err) {
 		return nil, errors.New("no kubeconfig found: set KUBECONFIG or use --kubeconfig")
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("read kubeconfig: %w", err)
 	}
+
 	namespace, _, err := loader.Namespace()
 	if err != nil {
 		return nil, fmt.Errorf("read kubeconfig: %w", err)
 	}
+
 	// The API server derives the default field manager from the user agent, so this covers every client.
 	cfg.UserAgent = FieldManager
 	// At the default of 5 requests per second, querying a thousand agents would take minutes.
-	cfg.QPS, cfg.Burst = 100, 100
+	cfg.QPS = 100
+	cfg.Burst = 100
 	cfg.WarningHandler = rest.NewWarningWriter(c.ErrOut, rest.WarningWriterOptions{Deduplicate: true})
 	scheme, err := NewScheme()
 	if err != nil {
 		return nil, err
 	}
+
 	// Without a logger, controller-runtime prints a warning after 30s, in the middle of the progress
 	// output.
 	ctrllog.SetLogger(logr.Discard())
@@ -153,6 +158,7 @@ func connect(c *Client) (*Session, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create API client: %w", err)
 	}
+
 	core, err := corev1client.NewForConfig(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("create API client: %w", err)

@@ -57,6 +57,7 @@ func (c *Client) deleteUnconfirmed(ctx context.Context, s *Session, resource str
 	if err != nil {
 		return
 	}
+
 	var stored metav1.PartialObjectMetadataList
 	stored.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
 	requestCtx, cancel := c.WithTimeout(ctx)

@@ -88,7 +88,8 @@ func (c *Client) APIError(action string, err error) error {
 	case errors.Is(err, context.Canceled):
 		return Failf("%s: interrupted%s", action, c.unconfirmedWrite(action))
 	case errors.Is(err, context.DeadlineExceeded):
-		return Failf("%s: the API server did not respond within %s%s", action, units.ExactDuration(c.RequestTimeout), c.unconfirmedWrite(action))
+		return Failf("%s: the API server did not respond within %s%s", action, units.ExactDuration(c.RequestTimeout),
+			c.unconfirmedWrite(action))
 	case errors.As(err, &unreachable) && loginFailure.MatchString(unreachable.Err.Error()):
 		return Failf("%s: cannot log in: %w; renew the login in your kubeconfig", action, unreachable.Err)
 	case errors.As(err, &unreachable):
@@ -133,7 +134,8 @@ func JoinDistinct(errs ...error) error {
 			continue
 		}
 		if _, cause, ok := strings.Cut(err.Error(), ": "); !ok || !slices.Contains(causes, cause) {
-			kept, causes = append(kept, err), append(causes, cause)
+			kept = append(kept, err)
+			causes = append(causes, cause)
 		}
 	}
 	return errors.Join(kept...)

@@ -27,11 +27,14 @@ func ReadOne(path string, kinds ...string) (*manifest.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, expected := documents[0], strings.Join(kinds, " or ")
+
+	d := documents[0]
+	expected := strings.Join(kinds, " or ")
 	if len(documents) > 1 {
 		return nil, Invalidf("%s: %s is the second of %d resources, but this command takes one %s: "+
 			"put each resource in its own file", documents[1].Position(""), documents[1], len(documents), expected)
 	}
+
 	for _, kind := range kinds {
 		if strings.EqualFold(kind, d.Kind) {
 			return d, nil

@@ -43,6 +43,7 @@ func installedNamespace(ctx context.Context, s *Session, usual string) string {
 		}
 		return binding.Subjects[0].Namespace
 	}
+
 	for _, namespace := range []string{usual, "", s.Namespace} {
 		var sets appsv1.DaemonSetList
 		err := s.List(ctx, &sets, client.InNamespace(namespace), client.MatchingLabels{"app.kubernetes.io/name": agent})

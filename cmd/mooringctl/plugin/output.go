@@ -26,6 +26,7 @@ func (c *Client) Print(v any, text func() error) error {
 	if c.Encode != nil {
 		return c.Encode(c.Document, v)
 	}
+
 	switch c.Format {
 	case "name":
 		names := NamesOf(v)

@@ -23,20 +23,26 @@ func (c *Client) permissionHint(err error) string {
 	if denial == nil && !apierrors.IsUnexpectedServerError(err) || !errors.As(err, &status) || status.Status().Details == nil {
 		return ""
 	}
-	d, namespace := status.Status().Details, ""
+
+	d := status.Status().Details
+	namespace := ""
 	if denial != nil {
 		namespace = denial[1]
 	}
+
 	is := func(resources ...string) bool { return slices.Contains(resources, d.Kind) }
-	role, where := "mooring-view", "a RoleBinding in the databases' namespace"
+	role := "mooring-view"
+	where := "a RoleBinding in the databases' namespace"
 	if is("mooringconfigs", "nodepools") {
 		where = "a ClusterRoleBinding"
 	} else if c.AllNamespaces {
 		where = "a ClusterRoleBinding, or use -n and a RoleBinding in that namespace"
 	}
+
 	switch {
 	case is("pods", "pods/proxy", "daemonsets", "leases", "secrets") && (namespace == "" || namespace == c.SystemNamespace):
-		role, where = "mooring-doctor", "a RoleBinding in "+c.SystemNamespace+c.NamespaceHint()
+		role = "mooring-doctor"
+		where = "a RoleBinding in " + c.SystemNamespace + c.NamespaceHint()
 	case is("pods", "events", "configmaps"):
 		role = "view"
 	case d.Group != v1alpha1.GroupName:

@@ -31,7 +31,8 @@ func TestARoleIsSuggestedOnlyIfItHasTheMissingPermission(t *testing.T) {
 		require.Regexp(t, x.end, c.APIError("request", err).Error())
 	}
 
-	denied := apierrors.NewForbidden(schema.ParseGroupResource("chaosworkflows.mooring.dev"), "", errors.New(`cannot patch resource "chaosworkflows"`))
+	denied := apierrors.NewForbidden(schema.ParseGroupResource("chaosworkflows.mooring.dev"), "",
+		errors.New(`cannot patch resource "chaosworkflows"`))
 	require.ErrorContains(t, (&Client{Writing: true, Approving: true}).APIError("approve", denied), "ClusterRole mooring-approver with")
 
 	proxied := apierrors.NewGenericServerResponse(403, "get", schema.GroupResource{Resource: "pods"}, "x", "unknown", 0, true)

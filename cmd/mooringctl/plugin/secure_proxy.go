@@ -42,6 +42,7 @@ func (p *secureProxy) readToken(ctx context.Context, namespace string) (string, 
 	if p.token != "" {
 		return p.token, nil
 	}
+
 	secret, err := p.core.Secrets(namespace).Get(ctx, metricsauth.Name, metav1.GetOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return "", err
@@ -50,6 +51,7 @@ func (p *secureProxy) readToken(ctx context.Context, namespace string) (string, 
 		return "", fmt.Errorf("metrics require a token, but there is none in Secret %s/%s: check the installation "+
 			"option secure-metrics", namespace, metricsauth.Name)
 	}
+
 	p.token = string(secret.Data[corev1.ServiceAccountTokenKey])
 	return p.token, nil
 }

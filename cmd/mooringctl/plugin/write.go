@@ -24,14 +24,18 @@ func (c *Client) VerifyChange(ctx context.Context, s *Session, resource string, 
 		return c.APIError("get "+resource, err)
 	}
 	if !stored() {
-		return Failf("%s was not changed: the cluster's CRDs are older than this CLI; upgrade them with `kubectl mooring install`", o.GetName())
+		return Failf("%s was not changed: the cluster's CRDs are older than this CLI; upgrade them with `kubectl mooring install`",
+			o.GetName())
 	}
 	return nil
 }
 
 // AckTimeout is how long the controller has to observe a change. A leader failover takes most of that
 // time.
-const AckTimeout, ackPollInterval = 10 * time.Second, 250 * time.Millisecond
+const (
+	AckTimeout      = 10 * time.Second
+	ackPollInterval = 250 * time.Millisecond
+)
 
 // AbortTimeout is the timeout for an abort. The controller first calls every agent, with a timeout of
 // 10s each.
@@ -39,7 +43,9 @@ const AbortTimeout = AckTimeout + 10*time.Second
 
 // AwaitController polls until the callback reports that the controller has observed a change. Errors end with
 // the given hint.
-func (c *Client) AwaitController(ctx context.Context, within time.Duration, resources, hint string, poll func(context.Context) (bool, error)) error {
+func (c *Client) AwaitController(
+	ctx context.Context, within time.Duration, resources, hint string, poll func(context.Context) (bool, error),
+) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	for {
@@ -50,6 +56,7 @@ func (c *Client) AwaitController(ctx context.Context, within time.Duration, reso
 		if err != nil && ctx.Err() == nil {
 			return WithHint(c.APIError("get "+resources, err), hint)
 		}
+
 		select {
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.Canceled) {

@@ -63,7 +63,8 @@ func (v Comparison) span(s query.Span) string {
 	if from.Format(time.DateOnly) != to.Format(time.DateOnly) {
 		layout = time.DateTime
 	}
-	return fmt.Sprintf("%s to %s (%s)", from.Format(time.DateTime), to.Format(layout+" MST"), units.ExactDuration(s.Length().Round(time.Second)))
+	return fmt.Sprintf("%s to %s (%s)", from.Format(time.DateTime), to.Format(layout+" MST"),
+		units.ExactDuration(s.Length().Round(time.Second)))
 }
 
 func (v Comparison) verdict(r *query.Comparison) string {

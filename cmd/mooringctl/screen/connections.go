@@ -13,7 +13,10 @@ import (
 )
 
 // These limit the rows of ended connections.
-const maxEndedInTop, maxEndedInSessions = 6, 15
+const (
+	maxEndedInTop      = 6
+	maxEndedInSessions = 15
+)
 
 // Ended counts the connections of one client that ended in the same way, within Period seconds.
 type Ended struct {
@@ -66,6 +69,7 @@ func endedTable(title string, all []Ended, limit int) []string {
 	if len(all) == 0 {
 		return nil
 	}
+
 	t := table{
 		head: []string{"COUNT", "RESULT", "STAGE", "ENDED BY", "LAST ERROR", "CLIENT"},
 		left: map[int]bool{1: true, 2: true, 3: true, 4: true, 5: true, 6: true},
@@ -74,6 +78,7 @@ func endedTable(title string, all []Ended, limit int) []string {
 	if named {
 		t.head = append(t.head, "INSTANCE")
 	}
+
 	var period float64
 	var more uint64
 	for i, e := range all {
@@ -82,16 +87,19 @@ func endedTable(title string, all []Ended, limit int) []string {
 			more += e.Count
 			continue
 		}
+
 		client := e.Client
 		if e.Workload != "" {
 			client += " (" + e.Workload + ")"
 		}
+
 		row := []string{fmt.Sprint(e.Count), e.Result.Text(), string(e.Stage), string(e.EndedBy), cmp.Or(e.Code, "-"), client}
 		if named {
 			row = append(row, e.name)
 		}
 		t.add(row...)
 	}
+
 	lines := append([]string{fmt.Sprintf("%s within %s:", title, units.CompactDuration(toDuration(period)))}, t.lines()...)
 	if more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))

@@ -13,7 +13,15 @@ import (
 
 func TestEndedConnectionsAreShownByClient(t *testing.T) {
 	ended := &agentpb.EndedConnections{Period: durationpb.New(time.Minute), Clients: []*agentpb.ClientOutcome{
-		{Client: "10.0.0.7", Workload: "deployment/shop", Stage: "statements", EndedBy: "server", Result: "idle_closed", Code: "4031", Count: 9},
+		{
+			Client:   "10.0.0.7",
+			Workload: "deployment/shop",
+			Stage:    "statements",
+			EndedBy:  "server",
+			Result:   "idle_closed",
+			Code:     "4031",
+			Count:    9,
+		},
 		{Client: "10.0.0.1", Stage: "accepted", EndedBy: "client", Result: "unused", Count: 200},
 	}}
 	const failed = ` +9 +closed while idle +statements +server +4031 +10\.0\.0\.7 \(deployment/shop\)`

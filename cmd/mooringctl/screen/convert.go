@@ -23,26 +23,40 @@ func Samples(r *agentpb.CountersReply) []trend.Sample {
 
 func sampleOf(c *agentpb.Counters) trend.Sample {
 	s := trend.Sample{
-		ID: c.GetId(), Name: c.GetName(), Engine: c.GetEngine(), Cgroup: c.GetCgroupId(), MainPID: int(c.GetMainPid()), Statements: c.GetStatements(),
-		Total: callsOf(c.GetTotal()), Histogram: histogramOf(c.GetTotal().GetHistogram()),
+		ID:         c.GetId(),
+		Name:       c.GetName(),
+		Engine:     c.GetEngine(),
+		Cgroup:     c.GetCgroupId(),
+		MainPID:    int(c.GetMainPid()),
+		Statements: c.GetStatements(),
+		Total:      callsOf(c.GetTotal()),
+		Histogram:  histogramOf(c.GetTotal().GetHistogram()),
 		Gauges: trend.Gauges{
 			InFlight: int(c.GetInFlight()), OpenTransactions: int(c.GetOpenTransactions()), Connections: int(c.GetConnections()),
 			OldestInFlight: c.GetOldestInFlight().AsDuration(), OldestTransaction: c.GetOldestTransaction().AsDuration(),
 		},
-		Codes: c.GetErrorCodes(), LoadSplit: TimeSplit(c.GetTotal().GetLoad()),
+		Codes:     c.GetErrorCodes(),
+		LoadSplit: TimeSplit(c.GetTotal().GetLoad()),
 		Limits: trend.Limits{
 			Known: c.GetResources(), CPUMillicores: c.GetCpuMillicores(), MemoryBytes: c.GetMemoryLimitBytes(),
 			MemoryInUse: c.GetMemoryInUseBytes(), LocalKnown: c.LocalShare != nil, LocalShare: c.GetLocalShare(),
 		},
-		CPU: meterOf(c.GetCpuUsed()), OOMKills: c.GetOomKills(), Fsync: latencyOf(c.GetFsync()), Block: latencyOf(c.GetBlock()),
-		SeenBytes: c.GetSeenBytes(), SocketBytes: c.GetSocketBytes(), TLSShare: c.GetTlsShare(),
-		Templates: templatesOf(c.GetTemplates()), Ended: recentOutcomesOf(c.GetEnded()),
+		CPU:         meterOf(c.GetCpuUsed()),
+		OOMKills:    c.GetOomKills(),
+		Fsync:       latencyOf(c.GetFsync()),
+		Block:       latencyOf(c.GetBlock()),
+		SeenBytes:   c.GetSeenBytes(),
+		SocketBytes: c.GetSocketBytes(),
+		TLSShare:    c.GetTlsShare(),
+		Templates:   templatesOf(c.GetTemplates()),
+		Ended:       recentOutcomesOf(c.GetEnded()),
 	}
 	for _, r := range c.GetRunning() {
 		s.Running = append(s.Running, state.RunningStatement{
 			Digest: r.GetDigest(), Operation: r.GetOperation(), Text: r.GetText(), Age: r.GetAge().AsDuration(), Blocked: r.GetBlocked(),
 		})
 	}
+
 	s.Waits = waitsOf(c.GetWaits())
 	if l := c.GetLately(); l != nil {
 		s.Lately = &trend.Lately{Length: l.GetLength().AsDuration(), Waits: waitsOf(l.GetWaits()), Fsyncs: l.GetFsyncs()}
@@ -50,12 +64,14 @@ func sampleOf(c *agentpb.Counters) trend.Sample {
 	if r := c.GetReplication(); r != nil {
 		s.Replication = trend.Replication{Known: true, Delay: r.GetDelay().AsDuration(), Bytes: r.GetBytes()}
 	}
+
 	for _, d := range c.GetDigests() {
 		s.Digests = append(s.Digests, trend.Digest{
 			ID: d.GetId(), Operation: d.GetOperation(), Text: d.GetText(), LoadSplit: TimeSplit(d.GetCounts().GetLoad()),
 			Counts: callsOf(d.GetCounts()), Histogram: histogramOf(d.GetCounts().GetHistogram()),
 		})
 	}
+
 	s.Unread = Unread(c.GetUnread())
 	return s
 }

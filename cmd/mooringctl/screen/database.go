@@ -61,9 +61,11 @@ func (v DatabaseView) shardLines(d *query.Database) []string {
 	for _, s := range shards {
 		top = slices.Max(append([]float32{top}, s.Loads...))
 	}
+
 	if !v.Wide {
 		shards = shards[:min(len(shards), briefShards)]
 	}
+
 	for _, s := range shards {
 		cells := slices.Concat(
 			[]string{cmp.Or(s.Name, "unknown"), s.Health()}, activityCells(s.Activity), []string{loadTrend(s.Loads, top)})
@@ -74,6 +76,7 @@ func (v DatabaseView) shardLines(d *query.Database) []string {
 			}
 		}
 	}
+
 	if more := len(d.Shards) - len(shards); more > 0 {
 		return append(t.lines(), fmt.Sprintf("%d more shards and the healthy replicas are not shown: use -o wide", more))
 	}
@@ -138,16 +141,19 @@ func (v DatabaseView) statementLines(d *query.Database) []string {
 			dash(s.Slowest.Value > 0, units.CompactDuration(toDuration(s.Slowest.Value))+" "+s.Slowest.Shard),
 			dash(s.MedianSeconds > 0, units.CompactDuration(toDuration(s.MedianSeconds))), s.Digest, cmp.Or(s.Text, "-"))
 	}
+
 	if len(t.rows) == 0 {
 		return nil
 	}
+
 	t.fitStatements(v.Columns)
 	return append([]string{""}, t.lines()...)
 }
 
 // ShowDatabases puts databases at the top of the frame.
 func (f *Frame) ShowDatabases(all []*query.Database, v DatabaseView) {
-	f.Databases, f.databaseView = all, v
+	f.Databases = all
+	f.databaseView = v
 }
 
 func (f *Frame) databaseLines(columns int) (lines []string) {

@@ -18,7 +18,8 @@ func TestALargeDatabaseFitsOnAScreen(t *testing.T) {
 			Activity: &query.Activity{Load: float64(i)}, Loads: []float32{0, -1, float32(i)},
 		})
 	}
-	d.Shards[7].Activity, d.Shards[7].Members[0].Health = nil, "unknown"
+	d.Shards[7].Activity = nil
+	d.Shards[7].Members[0].Health = "unknown"
 	var f Frame
 	f.ShowDatabases([]*query.Database{d}, DatabaseView{Statements: 5})
 	require.Less(t, len(f.Lines(120)), 24)

@@ -43,10 +43,12 @@ func (d Diagnosis) Instance(name string, r *agentpb.DiagnoseReply, blocking *age
 	if page == nil {
 		return Sections(name, Blockers(blocking))
 	}
+
 	verdict := outlineOf(page).VerdictFor(d.Past, d.Ended)
 	if n := len(page.GetNotMeasured()); d.Brief && n > 0 {
 		verdict += fmt.Sprintf(" (%d not measured, see -o wide)", n)
 	}
+
 	text := Sections(pageFindings(name, page, verdict, d.findings(page.GetTo().AsTime())), Blockers(blocking))
 	if d.Brief {
 		return text
@@ -58,13 +60,16 @@ func (d Diagnosis) digests(all []*agentpb.DigestLoad) string {
 	if len(all) == 0 {
 		return ""
 	}
+
 	t := table{head: strings.Fields("LOAD CALLS/S MEAN TIME DIGEST TEXT"), left: map[int]bool{3: true, 4: true, 5: true}}
 	for _, x := range all {
 		split := TimeSplit(x.GetTimeSplit())
-		t.add(units.CompactNumber(x.GetLoad()), units.CompactNumber(x.GetCallsPerSecond()), dash(x.Mean != nil, units.CompactDuration(x.GetMean().AsDuration())),
+		t.add(units.CompactNumber(x.GetLoad()), units.CompactNumber(x.GetCallsPerSecond()),
+			dash(x.Mean != nil, units.CompactDuration(x.GetMean().AsDuration())),
 			dash(split.Total() > 0, fmt.Sprintf("%s %.0f%%", split.Largest(), 100*split.Share(split.Largest()))),
 			x.GetId(), cmp.Or(x.GetText(), "-"))
 	}
+
 	t.fitStatements(d.Columns)
 	return strings.Join(t.lines(), "\n")
 }

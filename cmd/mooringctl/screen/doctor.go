@@ -68,9 +68,11 @@ func WriteCheckup(w io.Writer, c Checkup) error {
 			optional = append(optional, row)
 		}
 	}
+
 	for _, p := range c.AllProblems() {
 		problems = append(problems, []string{p.Subject, p.Detail})
 	}
+
 	var b strings.Builder
 	writeSection(&b, "Available", available)
 	writeSection(&b, "Switched off", off)
@@ -85,9 +87,11 @@ func WriteCheckup(w io.Writer, c Checkup) error {
 	case c.Incomplete || len(c.Capabilities) == 0:
 		verdict = "unknown, because some checks could not run"
 	}
+
 	if len(off) > 0 {
 		verdict += "; " + units.Counted(len(off), "option") + " switched off"
 	}
+
 	fmt.Fprintf(&b, "Verdict: %s\n", verdict)
 	_, err := io.WriteString(w, b.String())
 	return err

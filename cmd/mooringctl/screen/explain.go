@@ -33,7 +33,8 @@ func writePage(w io.Writer, r *agentpb.ExplainReply, columns int, zone *time.Loc
 
 // outlineOf converts what a verdict needs.
 func outlineOf(r *agentpb.ExplainReply) *explain.Page {
-	p, v := explain.Page{From: r.GetFrom().AsTime(), To: r.GetTo().AsTime(), Checked: r.GetChecked()}, r.GetVerdict()
+	p := explain.Page{From: r.GetFrom().AsTime(), To: r.GetTo().AsTime(), Checked: r.GetChecked()}
+	v := r.GetVerdict()
 	p.Evidence = state.Verdict{
 		Value: v.GetValue(), Basis: v.GetBasis(), Reason: v.GetReason(), Measured: v.GetMeasured(), Next: v.GetNext(),
 	}
@@ -57,17 +58,20 @@ func clockFor(day time.Time, zone *time.Location) func(*timestamppb.Timestamp) s
 
 func pageFindings(name string, r *agentpb.ExplainReply, verdict string, view findingView) string {
 	var b strings.Builder
-	columns, clock := view.columns, view.clock
+	columns := view.columns
+	clock := view.clock
 	writeLine(&b, columns, "", "", fmt.Sprintf("%s (%s)  %s to %s, history of %s",
 		name, r.GetEngine(), clock(r.GetFrom()), clock(r.GetTo()), units.CompactDuration(r.GetHistory().AsDuration())))
 	writeLine(&b, columns, "", "", verdict)
 	if r.GetWidened() {
 		writeLine(&b, columns, "", "", widened)
 	}
+
 	b.WriteString(view.text(r.GetFindings()...))
 	if len(r.GetChanges()) > 0 {
 		b.WriteString("\nChanges:\n")
 	}
+
 	for _, c := range r.GetChanges() {
 		writeLine(&b, columns, "  ", clock(c.GetTime())+" ", c.GetKind()+": "+c.GetDetail())
 	}

@@ -11,8 +11,9 @@ import (
 
 const (
 	// findingLines is the height of a shortened finding, and evidenceLines that of one piece of its evidence.
-	findingLines, evidenceLines = 12, 2
-	bullet                      = "  - "
+	findingLines  = 12
+	evidenceLines = 2
+	bullet        = "  - "
 )
 
 // findingView renders findings.
@@ -53,6 +54,7 @@ func (v findingView) shortened(f *agentpb.Finding) string {
 		}
 		evidence = append(evidence, e)
 	}
+
 	for n := len(evidence); ; n-- {
 		text := v.render(f, fmt.Sprintf(" (%s shows all evidence)", v.flag), evidence[:n])
 		if n <= 1 || height(text) <= findingLines {

@@ -118,6 +118,7 @@ func Build(old, now []trend.Sample, digests int, by string) Frame {
 	for i := range old {
 		was[old[i].ID] = &old[i]
 	}
+
 	f := Frame{Instances: []Instance{}, Digests: []Digest{}}
 	for i := range now {
 		n := &now[i]
@@ -126,15 +127,19 @@ func Build(old, now []trend.Sample, digests int, by string) Frame {
 		if fresh {
 			o = n
 		}
+
 		s := trend.Between(o, n, len(n.Digests))
-		f.Lost, f.Partial = max(f.Lost, s.Lost.Uncounted), max(f.Partial, s.Lost.Partial)
+		f.Lost = max(f.Lost, s.Lost.Uncounted)
+		f.Partial = max(f.Partial, s.Lost.Partial)
 		in := instanceOf(n, &s)
 		in.New = fresh
 		f.Instances = append(f.Instances, in)
 		f.Digests = append(f.Digests, digestsOf(o, n, &s)...)
-		f.Running, f.Ended = append(f.Running, runningOf(n)...), append(f.Ended, endedOf(n)...)
+		f.Running = append(f.Running, runningOf(n)...)
+		f.Ended = append(f.Ended, endedOf(n)...)
 		f.Transactions = append(f.Transactions, transactionsOf(o, n, &s)...)
 	}
+
 	slices.SortStableFunc(f.Running, func(a, b Running) int { return cmp.Compare(b.Age, a.Age) })
 	sortEnded(f.Ended)
 	f.sort(by)
@@ -160,6 +165,7 @@ func instanceOf(n *trend.Sample, s *trend.Summary) Instance {
 		fsync := l.Waits[trend.Fsync]
 		lately = &trend.Summary{Length: l.Length, Waits: l.Waits, Fsync: trend.Quick{Known: fsync.Known, Count: l.Fsyncs, Sum: fsync.Total}}
 	}
+
 	for w := range trend.WaitCount {
 		of := s
 		if w.Sampled() {
@@ -169,6 +175,7 @@ func instanceOf(n *trend.Sample, s *trend.Summary) Instance {
 			in.Waits[w.String()] = of.Load(m.Total)
 		}
 	}
+
 	if s.CPU.Known {
 		used := s.Load(s.CPU.Total)
 		in.CPU = &used
@@ -177,6 +184,7 @@ func instanceOf(n *trend.Sample, s *trend.Summary) Instance {
 			in.Throttled = share(s.Load(t.Total), s.Load(t.Total)+used)
 		}
 	}
+
 	in.MemoryOfLimit = share(float64(s.Limits.MemoryInUse), float64(s.Limits.MemoryBytes))
 	if c := s.Waits[trend.Client]; c.Known {
 		blocked := 0.0
@@ -206,20 +214,24 @@ func digestsOf(o, n *trend.Sample, s *trend.Summary) []Digest {
 	for i := range n.Digests {
 		known[n.Digests[i].ID] = &n.Digests[i]
 	}
+
 	before := make(map[string]state.TimeSplit, len(o.Digests))
 	for _, d := range o.Digests {
 		before[d.ID] = d.LoadSplit
 	}
+
 	var listed time.Duration // unlike the total, it includes logins
 	for _, d := range s.Digests {
 		listed += d.Active()
 	}
+
 	var out []Digest
 	for _, d := range s.Digests {
 		load := d.Time // without a reading of the load, only finished statements count
 		if now := known[d.ID].LoadSplit; now != (state.TimeSplit{}) {
 			load = now.Since(before[d.ID])
 		}
+
 		r := Digest{
 			Instance: n.ID, name: n.Name, ID: d.ID, Operation: known[d.ID].Operation, Text: known[d.ID].Text,
 			Load: s.Load(d.Active()), Calls: s.Rate(d.Calls), Mean: d.Mean().Seconds(), P99: d.P99.Seconds(), Errors: s.Rate(d.Errors),
@@ -230,6 +242,7 @@ func digestsOf(o, n *trend.Sample, s *trend.Summary) []Digest {
 		if p := share(float64(d.Rows), float64(d.Timed())); p != nil {
 			r.RowsPer = *p
 		}
+
 		if p := share(d.Active().Seconds(), max(listed, s.Total.Active()).Seconds()); p != nil {
 			r.Share = min(1, *p)
 		}
@@ -281,6 +294,7 @@ func (f *Frame) Lines(columns int) []string {
 	if f.Namespace != "" {
 		head = "namespace " + f.Namespace
 	}
+
 	head += fmt.Sprintf("  %s  over %s", f.Time.Local().Format(time.TimeOnly), units.CompactDuration(toDuration(f.Interval)))
 	if f.Lost > 0 {
 		head += fmt.Sprintf("  %d not counted", f.Lost)
@@ -288,18 +302,21 @@ func (f *Frame) Lines(columns int) []string {
 	if f.Partial > 0 {
 		head += fmt.Sprintf("  %d without text or record", f.Partial)
 	}
+
 	lines := []string{Clean(head), ""}
 	lines = append(lines, f.databaseLines(columns)...)
 	onlyDatabases := len(f.Instances) == 0 && len(f.Databases) > 0
 	if !onlyDatabases {
 		lines = append(lines, f.instanceLines()...)
 	}
+
 	for _, missing := range f.Missing {
 		lines = append(lines, Clean(missing))
 	}
 	if !onlyDatabases {
 		lines = append(lines, f.detailLines(columns)...)
 	}
+
 	for i := range lines {
 		lines[i] = Cut(lines[i], columns)
 	}
@@ -322,7 +339,10 @@ func (f *Frame) detailLines(columns int) (lines []string) {
 func toDuration(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
 
 func (f *Frame) instanceLines() []string {
-	t := table{head: strings.Fields("INSTANCE ENGINE CALLS/S ERR/S MEAN P99 INFL LOAD CPU% THR% MEM% BLK% TX OLDEST NOTE"), left: map[int]bool{0: true, 1: true, 14: true}}
+	t := table{
+		head: strings.Fields("INSTANCE ENGINE CALLS/S ERR/S MEAN P99 INFL LOAD CPU% THR% MEM% BLK% TX OLDEST NOTE"),
+		left: map[int]bool{0: true, 1: true, 14: true},
+	}
 	part := func(p *float64) string {
 		if p == nil {
 			return "-"
@@ -330,7 +350,8 @@ func (f *Frame) instanceLines() []string {
 		return units.FixedPercent(*p)
 	}
 	for _, in := range f.Instances {
-		rates, known := !in.New && in.Timed, in.Blocked != nil
+		rates := !in.New && in.Timed
+		known := in.Blocked != nil
 		note := ""
 		switch {
 		case in.New:
@@ -340,14 +361,19 @@ func (f *Frame) instanceLines() []string {
 		case !in.Timed:
 			note = "not timed"
 		}
+
 		cpu := part(in.CPUOfLimit)
 		if in.CPUOfLimit == nil && in.CPU != nil {
 			cpu = units.CompactNumber(*in.CPU) + "c"
 		}
-		t.add(in.Name, in.Engine, dash(rates, units.CompactNumber(in.Calls)), dash(rates, lowerBound(in.Errors, in.ErrorsUnknown)), dash(rates, units.CompactDuration(toDuration(in.Mean))), dash(rates, units.CompactDuration(toDuration(in.P99))),
-			dash(known, fmt.Sprint(in.InFlight)), dash(rates, units.CompactNumber(in.Load)), cpu, part(in.Throttled), part(in.MemoryOfLimit), part(in.Blocked),
+
+		t.add(in.Name, in.Engine, dash(rates, units.CompactNumber(in.Calls)), dash(rates, lowerBound(in.Errors, in.ErrorsUnknown)),
+			dash(rates, units.CompactDuration(toDuration(in.Mean))), dash(rates, units.CompactDuration(toDuration(in.P99))),
+			dash(known, fmt.Sprint(in.InFlight)), dash(rates, units.CompactNumber(in.Load)), cpu, part(in.Throttled),
+			part(in.MemoryOfLimit), part(in.Blocked),
 			dash(known, fmt.Sprint(in.OpenTransactions)), dash(known, units.CompactDuration(toDuration(in.OldestTransaction))), note)
 	}
+
 	if len(f.Instances) == 0 {
 		return append(t.lines(), "no instances")
 	}
@@ -360,24 +386,30 @@ func (f *Frame) digestLines(columns int) []string {
 	if abandoned {
 		t.head = append(t.head, "ABND/S")
 	}
+
 	figures := len(t.head)
 	split := slices.ContainsFunc(f.Digests, func(d Digest) bool { return d.ByClass != nil })
 	if split {
 		t.head = append(t.head, "TIME")
 	}
+
 	t.head = append(t.head, "INSTANCE", "DIGEST", "TEXT")
 	for i := figures; i < len(t.head); i++ {
 		t.left[i] = true
 	}
+
 	for _, d := range slices.DeleteFunc(slices.Clone(f.Digests), f.isSummed) {
-		row := []string{units.CompactNumber(d.Load), units.FixedPercent(d.Share), units.CompactNumber(d.Calls), units.CompactDuration(toDuration(d.Mean)), units.CompactDuration(toDuration(d.P99)),
+		row := []string{units.CompactNumber(d.Load), units.FixedPercent(d.Share), units.CompactNumber(d.Calls),
+			units.CompactDuration(toDuration(d.Mean)), units.CompactDuration(toDuration(d.P99)),
 			dash(!d.RowsUnknown || d.ErrorsUnknown, lowerBound(d.RowsPer, d.ErrorsUnknown)), lowerBound(d.Errors, d.ErrorsUnknown)}
 		if d.TimeUnknown {
 			row = append(row[:3], unknown, unknown, unknown, unknown)
 			if d.Load == 0 {
-				row[0], row[1] = "-", "-"
+				row[0] = "-"
+				row[1] = "-"
 			}
 		}
+
 		if abandoned {
 			row = append(row, units.CompactNumber(d.Abandoned))
 		}
@@ -386,6 +418,7 @@ func (f *Frame) digestLines(columns int) []string {
 		}
 		t.add(append(row, d.name, d.ID, d.Text)...)
 	}
+
 	t.fitStatements(columns)
 	if len(f.Digests) == 0 {
 		return append(t.lines(), "no statements in this interval")
@@ -398,7 +431,10 @@ func (f *Frame) digestLines(columns int) []string {
 
 // waitLines renders the average number of waiters for each resource.
 func (f *Frame) waitLines() []string {
-	t := table{head: []string{"WAITING FOR", "THROTTLED", "RUN QUEUE", "I/O", "MEMORY", "FSYNC", "CLIENT", "FSYNC MEAN"}, left: map[int]bool{0: true}}
+	t := table{
+		head: []string{"WAITING FOR", "THROTTLED", "RUN QUEUE", "I/O", "MEMORY", "FSYNC", "CLIENT", "FSYNC MEAN"},
+		left: map[int]bool{0: true},
+	}
 	for _, in := range f.Instances {
 		row := []string{in.Name}
 		for w := range trend.WaitCount {

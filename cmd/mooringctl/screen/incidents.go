@@ -32,19 +32,23 @@ func (d Diagnosis) Incidents(byName map[string]*agentpb.Incidents) string {
 			writeLine(&notes, d.Columns, "", "note: ", name+": "+note)
 		}
 	}
+
 	slices.SortStableFunc(rows, func(a, b row) int {
 		return a.GetFinding().GetSince().AsTime().Compare(b.GetFinding().GetSince().AsTime())
 	})
 	if len(rows) == 0 {
 		return Sections("No incidents were recorded in this period.", notes.String())
 	}
+
 	t := table{
 		head: strings.Fields("START DURATION POD SEVERITY BLOCKER FINDING"),
 		left: map[int]bool{0: true, 2: true, 3: true, 4: true, 5: true},
 	}
 	var details []string
 	for _, r := range rows {
-		f, length, blocker := r.GetFinding(), "ongoing", "-"
+		f := r.GetFinding()
+		length := "ongoing"
+		blocker := "-"
 		if f.GetUntil() != nil {
 			length = units.CompactDuration(f.GetUntil().AsTime().Sub(f.GetSince().AsTime()).Round(time.Second))
 		}
@@ -55,6 +59,7 @@ func (d Diagnosis) Incidents(byName map[string]*agentpb.Incidents) string {
 				blocker += " (a guess)"
 			}
 		}
+
 		t.add(clock(f.GetSince()), length, r.name, f.GetSeverity(), blocker, f.GetTitle())
 		if !d.Brief {
 			details = append(details, r.name+findingView{columns: d.Columns, clock: clock}.text(f))

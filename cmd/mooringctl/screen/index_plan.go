@@ -16,7 +16,10 @@ type IndexPlan struct {
 }
 
 // Without Wide, these limit the statements of an index, and the entries of a list that needs no action.
-const briefStatements, briefEntries = 3, 5
+const (
+	briefStatements = 3
+	briefEntries    = 5
+)
 
 // briefText is the width of a statement that is named before a reason.
 const briefText = 60

@@ -31,6 +31,7 @@ func document(out io.Writer, v any, form func(*bytes.Buffer, []byte) error) erro
 	} else {
 		text, err = json.Marshal(v)
 	}
+
 	var b bytes.Buffer
 	if err == nil {
 		// Reformat the text, because protojson deliberately varies its whitespace between builds.
@@ -39,6 +40,7 @@ func document(out io.Writer, v any, form func(*bytes.Buffer, []byte) error) erro
 	if err != nil {
 		return fmt.Errorf("encode JSON: %w", err)
 	}
+
 	b.WriteByte('\n')
 	if _, err := out.Write(escapeJSON(b.Bytes())); err != nil {
 		return fmt.Errorf("print: %w", err)

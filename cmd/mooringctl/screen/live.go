@@ -60,6 +60,7 @@ func (l *Live) Run(ctx context.Context) (err error) {
 		defer func() { _ = term.Restore(int(l.In.Fd()), old) }()
 		go readKeys(l.In, keys, cancel)
 	}
+
 	if tty != nil {
 		fmt.Fprint(l.Out, enterAltScreen)
 		defer fmt.Fprint(l.Out, leaveAltScreen)
@@ -103,6 +104,7 @@ func (l *Live) loop(ctx context.Context, tty *os.File, keys <-chan byte) error {
 		if err := l.draw(&f, tty); err != nil {
 			return err
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
@@ -140,11 +142,13 @@ func (l *Live) draw(f *Frame, tty *os.File) error {
 		_, err := io.WriteString(l.Out, strings.Join(f.Lines(unlimitedWidth), "\n")+"\n\n")
 		return err
 	}
+
 	columns, rows := terminalSize(term.GetSize(int(tty.Fd())))
 	lines := append(f.Lines(columns), "", Cut("sorted by "+l.Sort+"; s: change sort order, q: quit", columns))
 	if len(lines) > rows {
 		lines = lines[:max(rows, 0)]
 	}
+
 	// In raw mode, each line feed needs an explicit carriage return.
 	_, err := io.WriteString(l.Out, cursorHome+strings.Join(lines, eraseLine+"\r\n")+eraseLine+eraseBelow)
 	return err

@@ -27,6 +27,7 @@ func WriteWeek(w io.Writer, r *agentpb.ProfileReply, resource string) error {
 	if i < 0 {
 		return fmt.Errorf("the agent has no profile of %q", resource)
 	}
+
 	drawn := r.GetResources()[i]
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s (%s)  %s by hour of the week (UTC), 95th percentile\n\n", Clean(r.GetInstance()), r.GetEngine(), resource)
@@ -34,6 +35,7 @@ func WriteWeek(w io.Writer, r *agentpb.ProfileReply, resource string) error {
 	for h := 0; h < 24; h += 3 {
 		fmt.Fprintf(&b, "%4d  ", h)
 	}
+
 	b.WriteString("\n")
 	top := highest(drawn)
 	for day, name := range weekdays {
@@ -44,12 +46,14 @@ func WriteWeek(w io.Writer, r *agentpb.ProfileReply, resource string) error {
 		}
 		b.WriteString("\n")
 	}
+
 	fmt.Fprintf(&b, "\n%c unknown  %c up to %s  %c up to %s\n\n",
 		unknownHour, shades[0], amount(resource, top/float64(len(shades))), shades[len(shades)-1], amount(resource, top))
 	t := table{head: []string{"RESOURCE", "LIMIT", "BUSIEST HOUR", "P95", "MAX", "COVERAGE"}, left: map[int]bool{0: true, 2: true}}
 	for _, x := range r.GetResources() {
 		t.add(weekRow(r, x)...)
 	}
+
 	b.WriteString(strings.Join(t.lines(), "\n") + "\n")
 	_, err := io.WriteString(w, b.String())
 	return err
@@ -78,7 +82,8 @@ func shadeOf(x *agentpb.ProfiledResource, hour int, top float64) rune {
 }
 
 func weekRow(r *agentpb.ProfileReply, x *agentpb.ProfiledResource) []string {
-	busiest, largest := -1, 0.0
+	busiest := -1
+	largest := 0.0
 	for h, v := range x.GetHours() {
 		if !v.GetKnown() {
 			continue
@@ -88,6 +93,7 @@ func weekRow(r *agentpb.ProfileReply, x *agentpb.ProfiledResource) []string {
 			busiest = h
 		}
 	}
+
 	limit := 0.0
 	switch x.GetName() {
 	case profile.CPU.String():
@@ -95,10 +101,12 @@ func weekRow(r *agentpb.ProfileReply, x *agentpb.ProfiledResource) []string {
 	case profile.Memory.String(), profile.WorkingSet.String():
 		limit = float64(r.GetMemoryLimitBytes())
 	}
+
 	known := fmt.Sprintf("%d of %d hours", x.GetKnownHours(), profile.Hours)
 	if busiest < 0 {
 		return []string{x.GetName(), dash(limit > 0, amount(x.GetName(), limit)), "-", "-", "-", known}
 	}
+
 	return []string{
 		x.GetName(), dash(limit > 0, amount(x.GetName(), limit)), profile.HourName(busiest),
 		amount(x.GetName(), x.GetHours()[busiest].GetP95()), amount(x.GetName(), largest), known,
@@ -129,7 +137,8 @@ func WriteAdvice(w io.Writer, r *agentpb.AdviseReply, columns int) error {
 		text := fmt.Sprintf("%s  %s of %s from %s to %s", strings.ToUpper(a.GetKind()), a.GetResource(), a.GetInstance(),
 			amount(a.GetResource(), float64(a.GetLimit())), amount(a.GetResource(), float64(a.GetProposed())))
 		if a.GetPartner() != "" {
-			text = fmt.Sprintf("%s  %s can share CPUs with %s: the combined peak is %s lower", strings.ToUpper(a.GetKind()), a.GetInstance(), a.GetPartner(), units.FixedPercent(a.GetComplement()))
+			text = fmt.Sprintf("%s  %s can share CPUs with %s: the combined peak is %s lower", strings.ToUpper(a.GetKind()),
+				a.GetInstance(), a.GetPartner(), units.FixedPercent(a.GetComplement()))
 		}
 		line("", "", text)
 		for _, e := range a.GetEvidence() {
@@ -137,21 +146,26 @@ func WriteAdvice(w io.Writer, r *agentpb.AdviseReply, columns int) error {
 		}
 		fmt.Fprintln(&b)
 	}
+
 	if len(r.GetAdvice()) == 0 {
 		line("", "", "No recommendations: limits match the observed usage, and no instances have complementary peaks.")
 		fmt.Fprintln(&b)
 	}
 	if s := r.GetTogether(); s.GetInstances() > 1 {
 		line("", "", fmt.Sprintf("The combined peak of %d instances is %s, on %s. Their individual peaks add up to %s.", s.GetInstances(),
-			amount("cpu", float64(s.GetCpuMillicores())), profile.HourName(int(s.GetHour())), amount("cpu", float64(s.GetPeaksMillicores()))))
+			amount("cpu", float64(s.GetCpuMillicores())), profile.HourName(int(s.GetHour())),
+			amount("cpu", float64(s.GetPeaksMillicores()))))
 		fmt.Fprintln(&b)
 	}
+
 	for _, y := range r.GetYoung() {
-		line("", "", fmt.Sprintf("%s: only %d of %d hours of the week have data; use --early for preliminary recommendations", y.GetInstance(), y.GetKnownHours(), profile.Hours))
+		line("", "", fmt.Sprintf("%s: only %d of %d hours of the week have data; use --early for preliminary recommendations",
+			y.GetInstance(), y.GetKnownHours(), profile.Hours))
 	}
 	if len(r.GetYoung()) > 0 {
 		fmt.Fprintln(&b)
 	}
+
 	line("", "", "Recommendations are not applied automatically. Use mooringctl resize, or kubectl mooring resize for pods.")
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -31,7 +31,8 @@ func (p Progress) String() string {
 		parts = append(parts, "cpu "+units.CompactNumber(p.CPUUsed)+" of "+units.CompactNumber(p.CPU))
 	}
 	if p.Memory > 0 {
-		parts = append(parts, "memory "+amount(profile.Memory.String(), float64(p.InUse))+" of "+amount(profile.Memory.String(), float64(p.Memory)))
+		parts = append(parts,
+			"memory "+amount(profile.Memory.String(), float64(p.InUse))+" of "+amount(profile.Memory.String(), float64(p.Memory)))
 	}
 	if p.P99 > 0 {
 		parts = append(parts, "p99 "+units.CompactDuration(p.P99))

@@ -18,7 +18,9 @@ func TestABarStaysBelowWhatIsPrinted(t *testing.T) {
 	bar.Show(p)
 	bar.Show(p) // nothing new
 	fmt.Fprintln(bar, "12:00:01  orders-1 has cpu 3200m")
-	p.Percent, p.CPU, p.Step = 42, 3.2, "orders-1 soak\x1b[2Jing"
+	p.Percent = 42
+	p.CPU = 3.2
+	p.Step = "orders-1 soak\x1b[2Jing"
 	bar.Show(p)
 	width = 60
 	p.Percent = 99

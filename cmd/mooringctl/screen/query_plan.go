@@ -27,10 +27,12 @@ func (q QueryPlan) Sections(r *agentpb.QueryPlanReply) []string {
 		}
 		sections = append(sections, q.Tree(title, p))
 	}
+
 	sections = append(sections, q.tables(r.GetTables()))
 	for _, index := range r.AdvisedIndexes() {
 		sections = append(sections, q.advice(index))
 	}
+
 	switch {
 	case len(r.GetAdvice()) > 0:
 	case r.GetAdviceIncomplete():
@@ -38,6 +40,7 @@ func (q QueryPlan) Sections(r *agentpb.QueryPlanReply) []string {
 	case len(r.GetTables()) > 0:
 		sections = append(sections, "No index is advised.")
 	}
+
 	var notes string
 	for _, note := range r.GetNotes() {
 		notes += q.wrapped("Note: ", note)
@@ -56,7 +59,8 @@ func (q QueryPlan) Tree(title string, p *agentpb.ExecutionPlan) string {
 	t := table{head: []string{"", "SHARE", "ROWS", "COST", "OPERATOR"}, left: map[int]bool{4: true}}
 	var add func(n *agentpb.PlanNode, branch, indent string)
 	add = func(n *agentpb.PlanNode, branch, indent string) {
-		mark, text := " ", n.Title()
+		mark := " "
+		text := n.Title()
 		if n.Costly() {
 			mark = "▶"
 		}
@@ -96,16 +100,22 @@ func (q QueryPlan) tables(all []*agentpb.PlannedTable) string {
 	if len(all) == 0 {
 		return ""
 	}
-	t := table{head: []string{"TABLE", "ROWS", "DATA", "INDEX DATA", "ANALYZED", "CHANGED ROWS", "INDEXES"}, left: map[int]bool{0: true, 6: true}}
+
+	t := table{
+		head: []string{"TABLE", "ROWS", "DATA", "INDEX DATA", "ANALYZED", "CHANGED ROWS", "INDEXES"},
+		left: map[int]bool{0: true, 6: true},
+	}
 	for _, x := range all {
 		age := max(time.Second, q.Now.Sub(x.GetAnalyzed().AsTime()).Round(time.Second))
 		row := []string{
-			x.GetSchema() + "." + x.GetName(), dash(x.Rows != nil, fmt.Sprint(x.GetRows())), units.Size(x.GetDataBytes()), units.Size(x.GetIndexBytes()),
+			x.GetSchema() + "." + x.GetName(), dash(x.Rows != nil, fmt.Sprint(x.GetRows())), units.Size(x.GetDataBytes()),
+			units.Size(x.GetIndexBytes()),
 			dash(x.Analyzed != nil, units.CompactDuration(age)+" ago"), dash(x.ModifiedRows != nil, fmt.Sprint(x.GetModifiedRows())),
 		}
 		if len(x.GetIndexes()) == 0 {
 			t.add(append(row, "none")...)
 		}
+
 		for _, index := range x.GetIndexes() {
 			t.add(append(row, index.Description())...)
 			row = make([]string, len(row))

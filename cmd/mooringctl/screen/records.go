@@ -32,6 +32,7 @@ func (v Records) Sections(r *query.Records) (sections []string) {
 	if traced {
 		sections = append(sections, v.path(r.Path))
 	}
+
 	switch {
 	case len(r.Groups) > 0:
 		sections = append(sections, v.groups(r))
@@ -42,6 +43,7 @@ func (v Records) Sections(r *query.Records) (sections []string) {
 	case len(r.Records) > 0:
 		sections = append(sections, v.list(r.Records))
 	}
+
 	var notes strings.Builder
 	fmt.Fprintln(&notes, r.Count()+".")
 	writeLine(&notes, v.Columns, "", "", strings.TrimSpace(r.Headline()+" "+r.Verdict().Basis().Omissions()))
@@ -66,7 +68,8 @@ func (v Records) list(all []query.Record) string {
 	t.left = leftColumns(len(t.head), slices.Index(t.head, "TOOK"))
 	for _, r := range all {
 		x := r.Record.Value
-		t.add(r.End().In(v.Zone).Format("01-02 15:04:05.000"), r.Member, x.GetKind(), dash(r.Duration() > 0, units.CompactDuration(r.Duration())),
+		t.add(r.End().In(v.Zone).Format("01-02 15:04:05.000"), r.Member, x.GetKind(),
+			dash(r.Duration() > 0, units.CompactDuration(r.Duration())),
 			shortName(x.GetUser()), shortName(cmp.Or(r.Workload, x.GetClient())), shortName(x.GetCode()), r.Text())
 	}
 	t.fitStatements(max(v.Columns, Width(t.lines()[0])-len("STATEMENT")+minStatementWidth))
@@ -79,16 +82,21 @@ func (v Records) groups(r *query.Records) string {
 	for _, dimension := range r.GroupBy {
 		t.head = append(t.head, Clean(strings.ToUpper(dimension)))
 	}
+
 	t.head = append(t.head, "RECORDS", "FAILED", "TOTAL", "LONGEST", "FIRST", "LAST")
 	byDigest := slices.Contains(r.GroupBy, agentpb.ByDigest)
 	if byDigest {
-		t.left[len(t.head)], t.head = true, append(t.head, "STATEMENT")
+		t.left[len(t.head)] = true
+		t.head = append(t.head, "STATEMENT")
 	}
+
 	for _, m := range r.Groups {
-		g, row := m.Value, r.KeysOf(m.Value)
+		g := m.Value
+		row := r.KeysOf(m.Value)
 		for i := range row {
 			row[i] = cmp.Or(row[i], "-")
 		}
+
 		row = append(row, fmt.Sprint(g.GetCount()), fmt.Sprint(g.GetFailed()), units.CompactDuration(g.GetTotal().AsDuration()),
 			units.CompactDuration(g.GetLongest().AsDuration()), g.GetFirst().AsTime().In(v.Zone).Format(layout),
 			g.GetLast().AsTime().In(v.Zone).Format(layout))
@@ -102,7 +110,8 @@ func (v Records) groups(r *query.Records) string {
 
 // waitsText lists the wait classes of a record, the largest first.
 func waitsText(x *agentpb.Record) string {
-	split, classes := TimeSplit(x.GetTimeSplit()), state.WaitClasses()
+	split := TimeSplit(x.GetTimeSplit())
+	classes := state.WaitClasses()
 	slices.SortStableFunc(classes, func(a, b state.WaitClass) int { return cmp.Compare(split.Of(b), split.Of(a)) })
 	var parts []string
 	for _, c := range classes {
@@ -148,6 +157,7 @@ func (v Records) path(p *query.Path) string {
 		bar := strings.Repeat("·", from) + strings.Repeat("█", max(1, column(r.End())-from))
 		t.add(r.Place(), units.CompactDuration(r.Duration()), match, bar, cmp.Or(waitsText(r.Record.Value), "-"))
 	}
+
 	for _, u := range p.Unknown {
 		t.add(u.Name, "unknown", "-", "", u.Reason)
 	}

@@ -39,12 +39,20 @@ var at = time.Date(2026, 11, 25, 12, 0, 0, 0, time.Local)
 func looks() (old, now []trend.Sample) {
 	make := func(at time.Time, calls uint64) []trend.Sample {
 		d := func(id, text string, calls uint64, mean time.Duration) trend.Digest {
-			return trend.Digest{ID: id, Text: text, Operation: "select", Counts: trend.Counts{Calls: calls, Rows: 3 * calls, Busy: time.Duration(calls) * mean},
+			return trend.Digest{ID: id,
+				Text:      text,
+				Operation: "select",
+				Counts:    trend.Counts{Calls: calls, Rows: 3 * calls, Busy: time.Duration(calls) * mean},
 				Histogram: trend.Histogram{Schema: 1, Buckets: map[int]uint64{-18: calls}}}
 		}
 		orders := trend.Sample{
 			Time: at, ID: "shop/orders-0/pg", Name: "orders-0", Engine: "postgresql", Statements: true,
-			Total:     trend.Counts{Calls: 3 * calls, Errors: calls / 10, Rows: 9 * calls, Busy: time.Duration(calls) * 5 * time.Millisecond},
+			Total: trend.Counts{
+				Calls:  3 * calls,
+				Errors: calls / 10,
+				Rows:   9 * calls,
+				Busy:   time.Duration(calls) * 5 * time.Millisecond,
+			},
 			Histogram: trend.Histogram{Schema: 3, Buckets: map[int]uint64{-70: 3 * calls}},
 			Gauges:    trend.Gauges{InFlight: 4, OpenTransactions: 2, OldestTransaction: 90 * time.Second},
 			Limits:    trend.Limits{Known: true, CPUMillicores: 2000, MemoryBytes: 8 << 30, MemoryInUse: 6 << 30},
@@ -57,14 +65,20 @@ func looks() (old, now []trend.Sample) {
 		orders.Waits[trend.Client] = trend.Meter{Known: true, Total: time.Duration(calls) * 100 * time.Microsecond}
 		return []trend.Sample{orders, {Time: at, ID: "/system.slice/redis", Name: "redis", Engine: "redis"}}
 	}
-	old, now = make(at, 1000), make(at.Add(2*time.Second), 3000)
-	return old, append(now, trend.Sample{Time: at, ID: "n", Name: "fresh", Engine: "mysql", Statements: true, Total: trend.Counts{Calls: 1e9}})
+	old = make(at, 1000)
+	now = make(at.Add(2*time.Second), 3000)
+	return old, append(now,
+		trend.Sample{Time: at, ID: "n", Name: "fresh", Engine: "mysql", Statements: true, Total: trend.Counts{Calls: 1e9}})
 }
 
 func frame(sort string) Frame {
 	old, now := looks()
 	f := Build(old, now, 10, sort)
-	f.Time, f.Node, f.Agent, f.Probe, f.Interval = at, "n1", "v1", "fentry", 2
+	f.Time = at
+	f.Node = "n1"
+	f.Agent = "v1"
+	f.Probe = "fentry"
+	f.Interval = 2
 	return f
 }
 
@@ -111,13 +125,33 @@ func TestWaitsThatAreReadLessOftenAreThoseOfTheLastReading(t *testing.T) {
 func TestPageMatchesGoldenFile(t *testing.T) {
 	stamp := func(d time.Duration) *timestamppb.Timestamp { return timestamppb.New(at.Add(d)) }
 	r := &agentpb.ExplainReply{
-		Instance: "shop/orders-0/pg", Engine: "postgresql", From: stamp(-5 * time.Minute), To: stamp(0), History: durationpb.New(3 * time.Hour),
+		Instance: "shop/orders-0/pg",
+		Engine:   "postgresql",
+		From:     stamp(-5 * time.Minute),
+		To:       stamp(0),
+		History:  durationpb.New(3 * time.Hour),
 		Findings: []*agentpb.Finding{
-			{Kind: "cpu-throttled", Severity: "critical", Title: "throttled by cpu.max", Since: stamp(-2 * time.Hour), SinceAtLeast: true,
-				Evidence: []string{"held back 1.2 s per second, over 5m00s", "text: SELECT \x1b]0;evil\x07 " + strings.Repeat("x", 150)}, Next: "raise the limit: mooringctl resize shop/orders-0/pg --cpu 4000m; or find what uses it with mooringctl top"},
-			{Kind: "errors", Severity: "warning", Title: "errors", Since: stamp(-26 * time.Hour), Until: stamp(-time.Minute), Evidence: []string{"e"}, Next: "n"},
+			{Kind: "cpu-throttled",
+				Severity:     "critical",
+				Title:        "throttled by cpu.max",
+				Since:        stamp(-2 * time.Hour),
+				SinceAtLeast: true,
+				Evidence: []string{
+					"held back 1.2 s per second, over 5m00s", "text: SELECT \x1b]0;evil\x07 " + strings.Repeat("x", 150),
+				},
+				Next: "raise the limit: mooringctl resize shop/orders-0/pg --cpu 4000m; or find what uses it with mooringctl top"},
+			{
+				Kind:     "errors",
+				Severity: "warning",
+				Title:    "errors",
+				Since:    stamp(-26 * time.Hour),
+				Until:    stamp(-time.Minute),
+				Evidence: []string{"e"},
+				Next:     "n",
+			},
 		},
-		Checked: []string{"CPU: 2 cores"}, NotMeasured: []string{"memory stalls: no memory.pressure here"},
+		Checked:     []string{"CPU: 2 cores"},
+		NotMeasured: []string{"memory stalls: no memory.pressure here"},
 	}
 	draw := func() string {
 		var b bytes.Buffer
@@ -131,7 +165,8 @@ func TestPageMatchesGoldenFile(t *testing.T) {
 
 func TestControlCharactersAreRemovedAndWidthHolds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := Clean(rapid.OneOf(rapid.String(), rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) string { return string(b) })).Draw(t, "s"))
+		s := Clean(rapid.OneOf(rapid.String(),
+			rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) string { return string(b) })).Draw(t, "s"))
 		for _, r := range s {
 			require.True(t, unicode.IsGraphic(r), "%U", r)
 			require.NotEqual(t, unicode.ReplacementChar, r)
@@ -155,14 +190,18 @@ func TestAnySamplesGiveAFrame(t *testing.T) {
 			d := rapid.SampledFrom([]time.Duration{-1, 0, 1, time.Hour, 1 << 62})
 			s := trend.Sample{ID: rapid.SampledFrom([]string{"a", "b"}).Draw(t, "id"), Time: at.Add(d.Draw(t, "at")), Statements: true}
 			s.Total = trend.Counts{Calls: n.Draw(t, "calls"), Errors: n.Draw(t, "errors"), Busy: d.Draw(t, "busy")}
-			s.CPU, s.Limits.CPUMillicores, s.Limits.MemoryBytes = trend.Meter{Known: true, Total: d.Draw(t, "cpu")}, int64(d.Draw(t, "m")), int64(d.Draw(t, "b"))
+			s.CPU = trend.Meter{Known: true, Total: d.Draw(t, "cpu")}
+			s.Limits.CPUMillicores = int64(d.Draw(t, "m"))
+			s.Limits.MemoryBytes = int64(d.Draw(t, "b"))
 			for w := range s.Waits {
 				s.Waits[w] = trend.Meter{Known: true, Total: d.Draw(t, "wait")}
 			}
+
 			s.Digests = []trend.Digest{{ID: "x", Counts: trend.Counts{Calls: n.Draw(t, "n"), Rows: n.Draw(t, "r"), Busy: d.Draw(t, "db")}}}
 			return s
 		})
-		f := Build(rapid.SliceOfN(gen, 0, 3).Draw(t, "old"), rapid.SliceOfN(gen, 0, 3).Draw(t, "now"), 5, rapid.SampledFrom(Sorts()).Draw(t, "sort"))
+		f := Build(rapid.SliceOfN(gen, 0, 3).Draw(t, "old"), rapid.SliceOfN(gen, 0, 3).Draw(t, "now"), 5,
+			rapid.SampledFrom(Sorts()).Draw(t, "sort"))
 		text := strings.Join(f.Lines(200), "\n")
 		require.NotContains(t, text, "NaN")
 		require.NotContains(t, text, "%!")
@@ -199,7 +238,11 @@ func TestATerminalWithoutASizeIsDrawnOn(t *testing.T) {
 
 func TestCountedStatementsAreShown(t *testing.T) {
 	look := func(at time.Time, lost map[string]uint64) []trend.Sample {
-		return Samples(&agentpb.CountersReply{Time: timestamppb.New(at), Probe: &agentpb.Probe{Lost: lost}, Instances: []*agentpb.Counters{{Id: "a"}}})
+		return Samples(&agentpb.CountersReply{
+			Time:      timestamppb.New(at),
+			Probe:     &agentpb.Probe{Lost: lost},
+			Instances: []*agentpb.Counters{{Id: "a"}},
+		})
 	}
 	old := look(at, map[string]uint64{"budget": 5, "unreadable": 7, "aborted": 9})
 	f := Build(old, look(at.Add(time.Second), map[string]uint64{"budget": 18005, "unreadable": 10, "aborted": 10}), 1, "load")

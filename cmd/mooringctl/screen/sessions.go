@@ -43,7 +43,8 @@ func Blockers(b *agentpb.Blocking) string {
 	if b.GetGuess() {
 		title = "Likely blockers (a guess)"
 	}
-	t, commands := sessionTable(), ""
+	t := sessionTable()
+	commands := ""
 	for _, l := range b.GetChain() {
 		row := sessionRow(l.GetSession())
 		if depth := int(l.GetDepth()); depth > 0 {
@@ -80,7 +81,9 @@ func sessionRow(s *agentpb.Session) []string {
 }
 
 func sessionList(r *agentpb.SessionsReply) string {
-	t, unknown, title := sessionTable(), 0, "Sessions:\n"
+	t := sessionTable()
+	unknown := 0
+	title := "Sessions:\n"
 	for _, s := range r.GetSessions() {
 		same := func(l *agentpb.ChainLink) bool { return slices.Equal(sessionRow(l.GetSession()), sessionRow(s)) }
 		if slices.ContainsFunc(r.GetBlocking().GetChain(), same) {
@@ -95,6 +98,7 @@ func sessionList(r *agentpb.SessionsReply) string {
 		}
 		t.add(sessionRow(s)...)
 	}
+
 	switch more := int(r.GetOmitted()) + max(0, unknown-shownUnknown); {
 	case more > 0:
 		return fmt.Sprintf("%s%s\nand %d more\n", title, strings.Join(t.lines(), "\n"), more)
@@ -110,6 +114,7 @@ func sessionLoad(all []*agentpb.SessionLoad, period string) string {
 	if len(all) == 0 {
 		return ""
 	}
+
 	t := table{head: []string{"BY", "NAME", "LOAD"}, left: map[int]bool{0: true, 1: true}}
 	dimensions := state.LoadDimensions()
 	for _, dimension := range slices.Concat(dimensions[:], agentpb.TagDimensions(all), []string{state.LoadByWait}) {
@@ -119,6 +124,7 @@ func sessionLoad(all []*agentpb.SessionLoad, period string) string {
 				sums[cmp.Or(l.GetWorkload(), l.GetName())] += l.GetSessions()
 			}
 		}
+
 		other := sums[state.LoadOther]
 		delete(sums, state.LoadOther)
 		heavier := func(a, b string) int { return cmp.Or(cmp.Compare(sums[b], sums[a]), cmp.Compare(a, b)) }
@@ -129,6 +135,7 @@ func sessionLoad(all []*agentpb.SessionLoad, period string) string {
 				other += sums[name]
 			}
 		}
+
 		if other > 0 {
 			t.add(dimension, state.LoadOther, units.CompactNumber(other))
 		}

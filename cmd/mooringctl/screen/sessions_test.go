@@ -24,6 +24,7 @@ func TestSessions(t *testing.T) {
 	for range shownUnknown + 2 {
 		r.Sessions = append(r.Sessions, &agentpb.Session{State: "unknown"})
 	}
+
 	out := Sessions(r)
 	for _, want := range []string{"a?[2J b", "10.0.0.1:5 (job/night)", "\n└ 8", "KILL 7;\n", "and 7 more", "deployment/web  3.00"} {
 		require.Equal(t, 1, strings.Count(out, want), "%q in\n%s", want, out)

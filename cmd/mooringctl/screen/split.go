@@ -89,7 +89,9 @@ func runningOf(n *trend.Sample) (out []Running) {
 // there is no data.
 func (f *Frame) splitLines() []string {
 	t := table{
-		head: []string{"STATEMENT TIME", "CPU", "RUN QUEUE", "QUEUED", "DISK", "CLIENT", "ASLEEP", "UNATTRIBUTED", "READ MiB/S", "ABANDONED/S"},
+		head: []string{
+			"STATEMENT TIME", "CPU", "RUN QUEUE", "QUEUED", "DISK", "CLIENT", "ASLEEP", "UNATTRIBUTED", "READ MiB/S", "ABANDONED/S",
+		},
 		left: map[int]bool{0: true},
 	}
 	for _, in := range f.Instances {
@@ -102,6 +104,7 @@ func (f *Frame) splitLines() []string {
 		}
 		t.add(append(row, units.CompactNumber(in.DiskReadBytes/(1<<20)), units.CompactNumber(in.Abandoned))...)
 	}
+
 	if len(t.rows) == 0 {
 		return nil
 	}
@@ -114,6 +117,7 @@ func (f *Frame) runningLines(columns int) []string {
 	if len(f.Running) == 0 {
 		return nil
 	}
+
 	t := table{
 		head: []string{"RUNNING FOR", "BLOCKED ON", "INSTANCE", "DIGEST", "TEXT"},
 		left: map[int]bool{1: true, 2: true, 3: true, 4: true},
@@ -121,6 +125,7 @@ func (f *Frame) runningLines(columns int) []string {
 	for _, r := range f.Running[:min(len(f.Running), maxRunningLines)] {
 		t.add(units.CompactDuration(toDuration(r.Age)), dash(r.Blocked, "client"), r.name, r.Digest, cmp.Or(r.Text, r.Operation))
 	}
+
 	t.fitStatements(columns)
 	return append(t.lines(), "")
 }

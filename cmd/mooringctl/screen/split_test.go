@@ -15,8 +15,11 @@ func TestTopShowsTheSplitBatchesAndUnfinishedStatements(t *testing.T) {
 	old, now := looks()
 	n := &now[0]
 	split := state.TimeSplit{CPU: time.Second, Disk: 3 * time.Second, DiskReadBytes: 8 << 20}
-	n.Total.Time, n.Total.Abandoned, n.TLSShare = split, 4, 0.25
-	n.Digests[0].Time, n.Digests[0].Abandoned = split, 4
+	n.Total.Time = split
+	n.Total.Abandoned = 4
+	n.TLSShare = 0.25
+	n.Digests[0].Time = split
+	n.Digests[0].Abandoned = 4
 	n.Digests = append(n.Digests, trend.Digest{ID: "3333333333333333", Text: "get ?", Counts: trend.Counts{Calls: 50, Batched: 50}})
 	long := "select " + strings.Repeat("name, ", 50) + "id from orders where id = ?"
 	n.Running = []state.RunningStatement{{Digest: "4444444444444444", Text: long, Age: 12 * time.Second, Blocked: true}}
@@ -25,7 +28,11 @@ func TestTopShowsTheSplitBatchesAndUnfinishedStatements(t *testing.T) {
 	require.InDelta(t, 1.5, f.Instances[0].ByClass[state.WaitDisk], 1e-9)
 	require.InDelta(t, 2, f.Digests[1].Abandoned, 1e-9)
 	require.True(t, f.Digests[2].TimeUnknown)
-	f.Time, f.Node, f.Agent, f.Probe, f.Interval = at, "n1", "v1", "fentry", 2
+	f.Time = at
+	f.Node = "n1"
+	f.Agent = "v1"
+	f.Probe = "fentry"
+	f.Interval = 2
 	golden(t, "top-split.txt", strings.Join(f.Lines(140), "\n")+"\n")
 }
 
@@ -39,8 +46,10 @@ func TestTopCountsStatementsWhileTheyRunAndNotAgainWhenTheyEnd(t *testing.T) {
 	}
 	for _, finished := range []trend.Counts{{}, {Calls: 3, Busy: 165 * time.Second}} {
 		f := Build(sample(53, trend.Counts{}), sample(55, finished), 10, "load")
-		in, d := f.Instances[0], f.Digests[0]
-		require.Equal(t, []float64{3, 3, 3, 3}, []float64{in.Load, d.Load, in.ByClass[state.WaitUnattributed], d.ByClass[state.WaitUnattributed]})
+		in := f.Instances[0]
+		d := f.Digests[0]
+		require.Equal(t, []float64{3, 3, 3, 3},
+			[]float64{in.Load, d.Load, in.ByClass[state.WaitUnattributed], d.ByClass[state.WaitUnattributed]})
 		require.Equal(t, finished.Mean().Seconds(), d.Mean)
 		require.Contains(t, f.digestLines(200)[1], "100%")
 	}

@@ -60,6 +60,7 @@ func Cut(s string, columns int) string {
 	if columns < 1 {
 		return ""
 	}
+
 	n := 0
 	for i, r := range s {
 		n += cells(r)
@@ -75,26 +76,33 @@ func Cut(s string, columns int) string {
 func wrap(s string, columns int) []string {
 	columns = max(columns, 8)
 	var lines []string
-	line, n := "", 0
+	line := ""
+	n := 0
 	for _, word := range strings.Fields(s) {
 		for Width(word) > columns {
 			head := strings.TrimSuffix(Cut(word, columns), "…")
 			if line != "" {
 				lines = append(lines, line)
-				line, n = "", 0
+				line = ""
+				n = 0
 			}
 			lines = append(lines, head)
 			word = word[len(head):]
 		}
+
 		if w := Width(word); line == "" {
-			line, n = word, w
+			line = word
+			n = w
 		} else if n+1+w <= columns {
-			line, n = line+" "+word, n+1+w
+			line = line + " " + word
+			n = n + 1 + w
 		} else {
 			lines = append(lines, line)
-			line, n = word, w
+			line = word
+			n = w
 		}
 	}
+
 	if line != "" || len(lines) == 0 {
 		lines = append(lines, line)
 	}
@@ -131,6 +139,7 @@ func (t *table) lines() []string {
 			widths[i] = max(widths[i], Width(cell))
 		}
 	}
+
 	var out []string
 	for _, row := range all {
 		var b strings.Builder

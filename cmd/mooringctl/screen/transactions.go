@@ -107,17 +107,21 @@ func (f *Frame) transactionLines(columns int) []string {
 	if len(f.Transactions) == 0 {
 		return nil
 	}
+
 	t := table{head: strings.Fields("LOAD TX/S COMMIT/S ROLLBACK/S STMTS DATABASE APP TRANSACTION"), left: map[int]bool{7: true}}
 	row := func(rates []string, p PerTransaction, text string) {
 		t.add(append(rates, units.CompactNumber(p.Statements),
 			units.CompactDuration(toDuration(p.Database)), units.CompactDuration(toDuration(p.Application)), text)...)
 	}
 	for _, x := range f.Transactions {
-		row([]string{units.CompactNumber(x.Load), units.CompactNumber(x.Calls), units.CompactNumber(x.Commits), units.CompactNumber(x.Rollbacks)}, x.PerTransaction, x.name+" "+x.ID)
+		row([]string{
+			units.CompactNumber(x.Load), units.CompactNumber(x.Calls), units.CompactNumber(x.Commits), units.CompactNumber(x.Rollbacks),
+		}, x.PerTransaction, x.name+" "+x.ID)
 		for _, s := range x.Steps {
 			row(make([]string, 4), s.PerTransaction, "> "+cmp.Or(s.Text, s.Digest))
 		}
 	}
+
 	t.fitStatements(columns)
 	return append([]string{""}, t.lines()...)
 }

@@ -102,7 +102,9 @@ const (
 // exactPipeline expects the time under the slow member and the errors under the failing one.
 func exactPipeline(slow, failing, fast, code string) check {
 	return func(t *assert.CollectT, r result) {
-		s, f, q := r.only(t, slow), r.only(t, failing), r.only(t, fast)
+		s := r.only(t, slow)
+		f := r.only(t, failing)
+		q := r.only(t, fast)
 		assert.Equal(t, []int{rounds, rounds, rounds}, []int{s.calls(), f.calls(), q.calls()}, "calls")
 		assert.Equal(t, []count{0, rounds, 0}, []count{s.Errors, f.Errors, q.Errors}, "errors")
 		assert.Equal(t, []count{0, 0, 0}, []count{s.Batched, f.Batched, q.Batched}, "batched calls")

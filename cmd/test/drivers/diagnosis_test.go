@@ -43,8 +43,12 @@ var postgresTable = []string{
 // It also covers the fentry probe and cgroup v2.
 func TestDiagnosisInVM(t *testing.T) {
 	require.NotEmpty(t, os.Getenv("VMTEST"), "run this test with -exec bin/vmtest, as make diagnosis-test does")
-	const name, finding = "postgres-throttled_reads", "io-slow"
-	a, id := startAgent(t), cgroupOf(name)
+	const (
+		name    = "postgres-throttled_reads"
+		finding = "io-slow"
+	)
+	a := startAgent(t)
+	id := cgroupOf(name)
 	server := startServer(t, postgres, "/", name, "-c", "shared_buffers=1MB")
 	// With the highest weight, other work on the machine does not make the server wait for a CPU.
 	for file, value := range map[string]string{"cpu.max": "200000 100000", "cpu.weight": "10000"} {
@@ -59,7 +63,8 @@ func TestDiagnosisInVM(t *testing.T) {
 	time.Sleep(2 * tick)
 	start := a.times(t, id)
 	time.Sleep(history)
-	healthy, read := a.times(t, id), a.instance(t, server).Traffic.TimeSplit.DiskReadBytes
+	healthy := a.times(t, id)
+	read := a.instance(t, server).Traffic.TimeSplit.DiskReadBytes
 
 	stop := a.fault(t, "disk-throttle", id, "riops=20", "wiops=none")
 	time.Sleep(minFault)
@@ -108,7 +113,11 @@ func findings(t *testing.T, a *agent, id string) (kinds []string) {
 
 // startLookups reads random rows until the test ends.
 func startLookups(t *testing.T, server *dbserver.Server) {
-	const connections, rows, pause = 4, 20_000, 40 * time.Millisecond
+	const (
+		connections = 4
+		rows        = 20_000
+		pause       = 40 * time.Millisecond
+	)
 	url := "postgres://postgres@" + net.JoinHostPort(server.Address, strconv.Itoa(server.Port)) + "/postgres?sslmode=disable"
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)

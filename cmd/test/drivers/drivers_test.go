@@ -119,7 +119,8 @@ func (s scenario) run(t *testing.T, a *agent, server *dbserver.Server, to endpoi
 	defer cancel()
 	client := s.command(ctx, t, to)
 	var stdout, stderr bytes.Buffer
-	client.Stdout, client.Stderr = &stdout, &stderr
+	client.Stdout = &stdout
+	client.Stderr = &stderr
 	stdin, err := client.StdinPipe()
 	require.NoError(t, err)
 	require.NoError(t, client.Start())
@@ -204,6 +205,7 @@ func checkTimeSplits(t *testing.T, a *agent, server *dbserver.Server) {
 		}
 		assert.InDelta(t, d.seconds(), sum, 1e-6*float64(1+d.calls()), "%v: %+v", d, d.TimeSplit)
 	}
+
 	for _, r := range a.records(t, in) {
 		if r.Kind == "slow" {
 			sum := r.CPUSeconds + r.RunQueueSeconds + r.DiskSeconds + r.ClientSeconds +
@@ -221,11 +223,13 @@ func checkNoSecrets(t *testing.T, a *agent, id string, more ...map[string][]byte
 	for _, m := range more {
 		maps.Copy(outputs, m)
 	}
+
 	for _, args := range [][]string{
 		{"instances", "-o", "json"}, {"explain", id, "-o", "json"}, {"top", "--once", id, "-o", "json"},
 	} {
 		outputs["mooringctl "+strings.Join(args, " ")] = a.ctl(t, args...)
 	}
+
 	require.NoError(t, filepath.WalkDir(a.dir, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type().IsRegular() {
 			outputs[path], err = os.ReadFile(path)

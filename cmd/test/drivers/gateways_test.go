@@ -80,7 +80,8 @@ func awaitExplanation(t *testing.T, a *agent, id string, texts ...string) {
 }
 
 func testPgBouncer(t *testing.T, tree string) {
-	db, port := startServer(t, postgres, tree, "orders"), freePort(t)
+	db := startServer(t, postgres, tree, "orders")
+	port := freePort(t)
 	writeFile(t, tree, "users", `"postgres" ""`+"\n")
 	writeFile(t, tree, "pgbouncer.ini", `[databases]
 postgres = host=127.0.0.1 port=%d
@@ -119,7 +120,8 @@ func fillPool(t *testing.T, pooler *dbserver.Server, database string, connection
 }
 
 func testPgpool(t *testing.T, tree string) {
-	db, port := startServer(t, postgres, tree, "ledger"), freePort(t)
+	db := startServer(t, postgres, tree, "ledger")
+	port := freePort(t)
 	writeFile(t, tree, "pcp.conf", "admin:%x\n", md5.Sum([]byte("hush")))
 	require.NoError(t, os.WriteFile(filepath.Join(tree, ".pcppass"), []byte("*:*:admin:hush\n"), 0o600))
 	writeFile(t, tree, "pgpool.conf", `backend_clustering_mode = 'raw'
@@ -142,6 +144,7 @@ pool_passwd = ''
 	for _, host := range []string{"127.0.0.1", "/tmp"} {
 		runIn(t, tree, "env", "PCPPASSFILE=/.pcppass", "pcp_pool_status", "-w", "-U", "admin", "-h", host)
 	}
+
 	time.Sleep(3 * tick)
 	in := a.instance(t, pooler)
 	require.Zero(t, in.Traffic.Statements, "administration is not SQL")
@@ -151,7 +154,8 @@ pool_passwd = ''
 
 // saturate runs more clients than a pooler has server connections, and compares their latency with the agent's.
 func saturate(t *testing.T, a *agent, pooler, db *dbserver.Server, clients, connections int) {
-	id, dbID := a.await(t, pooler), a.await(t, db)
+	id := a.await(t, pooler)
+	dbID := a.await(t, db)
 	var calls, took atomic.Int64
 	var done atomic.Bool
 	var running sync.WaitGroup
@@ -177,17 +181,20 @@ func saturate(t *testing.T, a *agent, pooler, db *dbserver.Server, clients, conn
 			}
 		})
 	}
+
 	for _, id := range []string{id, dbID} {
 		awaitExplanation(t, a, id, fmt.Sprintf("the connection pool is exhausted (server connections: %d,", connections),
 			"connected to "+filepath.Base(dbID))
 	}
+
 	stop()
 	var d digest
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		d = report{digests: a.instance(c, pooler).Digests}.only(c, "pg_sleep")
 		assert.EqualValues(c, calls.Load(), d.calls())
 	}, patience, tick)
-	want, got := time.Duration(took.Load()).Seconds()/float64(d.calls()), d.seconds()/float64(d.calls())
+	want := time.Duration(took.Load()).Seconds() / float64(d.calls())
+	got := d.seconds() / float64(d.calls())
 	t.Logf("%d calls: mean %.1f ms at the clients, %.1f ms at the gateway", d.calls(), 1e3*want, 1e3*got)
 	assert.InEpsilon(t, want, got, 0.1)
 	assert.NotContains(t, a.metrics(t), "hush")

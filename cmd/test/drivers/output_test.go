@@ -131,16 +131,21 @@ func newReport(before, after instance, records []record) report {
 			old := before.Digests[i]
 			d.Duration.Count -= old.Duration.Count
 			d.Duration.Sum -= old.Duration.Sum
-			d.Errors, d.Rows = d.Errors-old.Errors, d.Rows-old.Rows
-			d.Abandoned, d.Batched = d.Abandoned-old.Abandoned, d.Batched-old.Batched
+			d.Errors = d.Errors - old.Errors
+			d.Rows = d.Rows - old.Rows
+			d.Abandoned = d.Abandoned - old.Abandoned
+			d.Batched = d.Batched - old.Batched
 		}
+
 		if d.calls() > 0 || d.Rows > 0 || d.seconds() > 0 {
 			r.digests = append(r.digests, d)
 		}
 	}
+
 	for _, e := range after.Errors {
 		r.codes[e.Code] += int(e.Count)
 	}
+
 	for _, e := range before.Errors {
 		r.codes[e.Code] -= int(e.Count)
 		if r.codes[e.Code] == 0 {

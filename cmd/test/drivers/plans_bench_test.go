@@ -22,7 +22,8 @@ import (
 const (
 	// An index counts if dropping it makes a statement slowFactor times slower. The advice restores the speed if the
 	// statement then takes at most restoredFactor times as long as at first.
-	slowFactor, restoredFactor = 3, 2
+	slowFactor     = 3
+	restoredFactor = 2
 	// timeNoise is added to each measured time, because the fastest statements take a few microseconds.
 	timeNoise = 50 * time.Microsecond
 )
@@ -65,6 +66,7 @@ func TestBenchPlans(t *testing.T) {
 			sum.dropped + s.dropped, sum.restored + s.restored, sum.confirmed + s.confirmed, sum.notHalved + s.notHalved,
 		}
 	}
+
 	percent := func(part, whole int) float64 { return 100 * float64(part) / float64(max(1, whole)) }
 	figures.AtLeast("plannable digests with a plan", percent(sum.planned, sum.digests), "%", 95)
 	figures.AtLeast("plans with the executed tables and indexes", percent(sum.same, sum.compared), "%", 90)
@@ -86,7 +88,8 @@ func readsOf(p *agentpb.ExecutionPlan, byAlias bool) string {
 		if byAlias && n.GetAlias() != "" {
 			table = n.GetAlias()
 		}
-		reads[table], reads[n.GetIndex()] = true, true
+		reads[table] = true
+		reads[n.GetIndex()] = true
 	}
 	return namesOf(reads)
 }
@@ -103,17 +106,20 @@ func (s *planServer) scorePlans(t *testing.T, a *agent) {
 		if !plannable.MatchString(d.Text) || !isWorkload(d.Text) {
 			continue
 		}
+
 		s.digests++
 		reply, _ := a.queryPlan(s.id, d.ID)
 		if reply.GetUnavailable() != "" {
 			t.Logf("no plan: %s: %.200s", reply.GetUnavailable(), d.Text)
 			continue
 		}
+
 		s.planned++
 		call := s.executed[d.ID]
 		if call == nil || call.reads == "" {
 			continue
 		}
+
 		s.compared++
 		if reads := readsOf(reply.GetPlans()[0], s.engine != postgres); reads == call.reads {
 			s.same++
@@ -136,15 +142,18 @@ func (s *planServer) scoreAdvice(t *testing.T, a *agent) {
 		if len(before) == 0 {
 			continue
 		}
+
 		s.run(t, index.drop)
 		var worst string
 		var slow time.Duration
 		for digest, fast := range before {
 			now := s.measure(t, s.executed[digest].text)
 			if now >= slowFactor*fast && (worst == "" || float64(now)/float64(fast) > float64(slow)/float64(before[worst])) {
-				worst, slow = digest, now
+				worst = digest
+				slow = now
 			}
 		}
+
 		if worst != "" {
 			s.dropped++
 			after, advice := s.follow(t, a, worst, slow)
@@ -157,6 +166,7 @@ func (s *planServer) scoreAdvice(t *testing.T, a *agent) {
 		}
 		s.run(t, index.create)
 	}
+
 	// Advice for the workloads as they are must not be wrong either.
 	for _, digest := range slices.Sorted(maps.Keys(s.executed)) {
 		if call := s.executed[digest]; s.engine == postgres && call.text != "" && call.scans {
@@ -173,10 +183,12 @@ func (s *planServer) follow(t *testing.T, a *agent, digest string, slow time.Dur
 		time.Sleep(tick)
 		reply, _ = a.queryPlan(s.id, digest)
 	}
-	existing, after := s.indexes(t), slow
+	existing := s.indexes(t)
+	after = slow
 	for _, advice := range reply.GetAdvice() {
 		s.run(t, advice.GetDdl())
-		ddl, after = append(ddl, advice.GetDdl()), s.measure(t, s.executed[digest].text)
+		ddl = append(ddl, advice.GetDdl())
+		after = s.measure(t, s.executed[digest].text)
 		if !advice.GetConfirmed() {
 			continue
 		}

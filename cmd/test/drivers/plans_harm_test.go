@@ -46,8 +46,9 @@ func (s *planServer) planOf(t *testing.T, a *agent, prefix string) (reply *agent
 
 func (s *planServer) checkWritesAreNotRun(t *testing.T, a *agent) {
 	const (
-		table, column = "`账户 <i>`", "`客户``s`"
-		start         = "SET NAMES utf8mb4; "
+		table  = "`账户 <i>`"
+		column = "`客户``s`"
+		start  = "SET NAMES utf8mb4; "
 	)
 	s.run(t, start+"CREATE TABLE "+table+" SELECT a.id * 100 + b.id AS "+column+", 0 AS balance FROM item a, item b"+`;
 ANALYZE TABLE `+table+`;

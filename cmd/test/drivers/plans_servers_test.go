@@ -93,7 +93,8 @@ func (s *planServer) run(t *testing.T, sql string) string {
 func (s *planServer) sysbench(t *testing.T, arguments string) {
 	connect := fmt.Sprintf("--mysql-host=%s --mysql-port=%d --mysql-user=root --mysql-db=shop", s.Address, s.Port)
 	if s.engine == postgres {
-		connect = fmt.Sprintf("--db-driver=pgsql --pgsql-host=%s --pgsql-port=%d --pgsql-user=postgres --pgsql-db=postgres", s.Address, s.Port)
+		connect = fmt.Sprintf("--db-driver=pgsql --pgsql-host=%s --pgsql-port=%d --pgsql-user=postgres --pgsql-db=postgres",
+			s.Address, s.Port)
 	}
 	runInTree(t, s.tree, "sysbench", strings.Fields(connect+" --table-size=30000 --rand-seed=1 --events=5 "+arguments)...)
 }
@@ -121,9 +122,11 @@ func readTPCH(t *testing.T, e engine) (schema string, queries []string) {
 		text = arithmetic.ReplaceAllString(text, "date $2 <$1> interval '$3' $4")
 		text = strings.NewReplacer("<add>", "+", "<sub>", "-").Replace(text)
 	}
+
 	for _, m := range regexp.MustCompile(`(?s)explain format = 'brief'\s+(.*?);`).FindAllStringSubmatch(text, -1) {
 		queries = append(queries, m[1])
 	}
+
 	require.Len(t, queries, 21)
 	return strings.Join(regexp.MustCompile(`(?s)CREATE TABLE.*?;`).FindAllString(text, -1), "\n"), queries
 }
@@ -134,13 +137,15 @@ func (s *planServer) prepare(t *testing.T) {
 		require.NoError(t, err)
 		return dbserver.WithPassword(string(data), password)
 	}
-	script, numbers := "mysql.sql", `CREATE TABLE numbers (i int PRIMARY KEY); CREATE TABLE digits (n int);
+	script := "mysql.sql"
+	numbers := `CREATE TABLE numbers (i int PRIMARY KEY); CREATE TABLE digits (n int);
 INSERT INTO digits VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9);
 INSERT INTO numbers SELECT 1 + a.n + 10 * b.n + 100 * c.n + 1000 * d.n + 10000 * e.n
 FROM digits a, digits b, digits c, digits d, digits e WHERE e.n < 3;
 CREATE TABLE days (n int PRIMARY KEY, d date) SELECT i - 1 AS n, DATE '1991-12-31' + INTERVAL i DAY AS d FROM numbers WHERE i < 2600`
 	if s.engine == postgres {
-		script, numbers = "postgresql.sql", `CREATE EXTENSION hypopg; CREATE TABLE numbers AS SELECT generate_series(1, 30000) i;
+		script = "postgresql.sql"
+		numbers = `CREATE EXTENSION hypopg; CREATE TABLE numbers AS SELECT generate_series(1, 30000) i;
 CREATE TABLE days AS SELECT i - 1 AS n, date '1991-12-31' + i AS d FROM numbers WHERE i < 2600; ANALYZE`
 		s.pgbench(t, "-i -q")
 		s.django(t, "prepare")
@@ -149,6 +154,7 @@ CREATE TABLE days AS SELECT i - 1 AS n, date '1991-12-31' + i AS d FROM numbers 
 	} else {
 		query(t, s.Server, "CREATE DATABASE shop")
 	}
+
 	var schema string
 	schema, s.queries = readTPCH(t, s.engine)
 	s.run(t, numbers)
@@ -159,6 +165,7 @@ CREATE TABLE days AS SELECT i - 1 AS n, date '1991-12-31' + i AS d FROM numbers 
 	} else {
 		s.run(t, "ANALYZE TABLE sbtest1, lineitem, orders, partsupp, part, customer, supplier, nation, region")
 	}
+
 	if s.engine != mariadb { // it runs without accounts
 		s.run(t, read("../../../deploy/probes/"+script)+read("../../../deploy/probes/plans/"+script))
 	}
@@ -178,6 +185,7 @@ func (s *planServer) runWorkloads(t *testing.T) {
 	for _, mode := range []string{"auto", "disable"} {
 		s.sysbench(t, "--db-ps-mode="+mode+" oltp_read_write run")
 	}
+
 	s.sysbench(t, "select_random_points run")
 	s.sysbench(t, "select_random_ranges run")
 	if s.engine == postgres {
@@ -185,6 +193,7 @@ func (s *planServer) runWorkloads(t *testing.T) {
 		s.pgbench(t, "-n -t 10")
 		s.django(t, "browse")
 	}
+
 	for _, q := range s.queries {
 		s.run(t, q)
 	}
@@ -214,10 +223,12 @@ func (s *planServer) readLog(t *testing.T) map[string]*executedCall {
 	require.NoError(t, err)
 	if s.engine == mariadb {
 		for entry := range strings.SplitSeq(string(data), "# User@Host") {
-			reads, call := map[string]bool{}, executedCall{}
+			reads := map[string]bool{}
+			call := executedCall{}
 			for _, m := range slowLogPlan.FindAllStringSubmatch(entry, -1) {
 				if kind, table, index := m[1], m[2], m[3]; kind != "INSERT" { // the target of an INSERT is not read
-					reads[table], reads[index] = true, true
+					reads[table] = true
+					reads[index] = true
 					call.indexes = append(call.indexes, index, table+"."+index)
 				}
 			}
@@ -244,11 +255,14 @@ func (s *planServer) readLog(t *testing.T) map[string]*executedCall {
 		if _, plan, _ := strings.Cut(entry.Message, "plan:\n"); json.Unmarshal([]byte(plan), &logged) != nil {
 			continue
 		}
-		reads, call := map[string]bool{}, executedCall{}
+		reads := map[string]bool{}
+		call := executedCall{}
 		for rest := []operator{logged.Plan}; len(rest) > 0; rest = append(rest[1:], rest[0].Plans...) {
 			if o := rest[0]; o.Type != "ModifyTable" {
-				reads[o.Relation], reads[o.Index] = true, true
-				call.indexes, call.scans = append(call.indexes, o.Index), call.scans || o.Type == "Seq Scan"
+				reads[o.Relation] = true
+				reads[o.Index] = true
+				call.indexes = append(call.indexes, o.Index)
+				call.scans = call.scans || o.Type == "Seq Scan"
 			}
 		}
 		add(sqltext.PostgreSQL, logged.Text, reads, call)
@@ -257,16 +271,19 @@ func (s *planServer) readLog(t *testing.T) map[string]*executedCall {
 }
 
 func (s *planServer) indexes(t *testing.T) (all []tableIndex) {
-	list, separator := `SELECT TABLE_NAME, INDEX_NAME, CONCAT('ALTER TABLE ', TABLE_NAME, ' DROP INDEX `+"`', INDEX_NAME, '`"+`'),
+	list := `SELECT TABLE_NAME, INDEX_NAME, CONCAT('ALTER TABLE ', TABLE_NAME, ' DROP INDEX ` + "`', INDEX_NAME, '`" + `'),
 CONCAT('ALTER TABLE ', TABLE_NAME, ' ADD ', IF(INDEX_NAME = 'PRIMARY', 'PRIMARY KEY', CONCAT('INDEX ', INDEX_NAME)),
 ' (', GROUP_CONCAT(COLUMN_NAME ORDER BY SEQ_IN_INDEX), ')') FROM information_schema.STATISTICS
-WHERE TABLE_SCHEMA = 'shop' AND (TABLE_NAME, INDEX_NAME) <> ('sbtest1', 'PRIMARY') GROUP BY 1, 2`, "\t"
+WHERE TABLE_SCHEMA = 'shop' AND (TABLE_NAME, INDEX_NAME) <> ('sbtest1', 'PRIMARY') GROUP BY 1, 2`
+	separator := "\t"
 	if s.engine == postgres {
-		list, separator = `SELECT tablename, indexname,
+		list = `SELECT tablename, indexname,
 CASE WHEN c.oid IS NULL THEN format('DROP INDEX %I', indexname) ELSE format('ALTER TABLE %I DROP CONSTRAINT %I CASCADE', tablename, conname) END,
 CASE WHEN c.oid IS NULL THEN indexdef ELSE format('ALTER TABLE %I ADD CONSTRAINT %I %s', tablename, conname, pg_get_constraintdef(c.oid)) END
-FROM pg_indexes LEFT JOIN pg_constraint c ON conname = indexname WHERE schemaname = 'public' ORDER BY 1, 2`, "|"
+FROM pg_indexes LEFT JOIN pg_constraint c ON conname = indexname WHERE schemaname = 'public' ORDER BY 1, 2`
+		separator = "|"
 	}
+
 	for line := range strings.SplitSeq(s.run(t, list), "\n") {
 		f := strings.Split(line, separator)
 		all = append(all, tableIndex{f[0], f[1], f[2], f[3]})
@@ -276,11 +293,17 @@ FROM pg_indexes LEFT JOIN pg_constraint c ON conname = indexname WHERE schemanam
 
 // measure returns the best of three execution times that the server reports. Writes are rolled back.
 func (s *planServer) measure(t *testing.T, text string) time.Duration {
-	const runs, longEnough = 3, 200 * time.Millisecond
-	sql, pattern := "SET max_statement_time = %g; BEGIN; ANALYZE FORMAT=JSON %s; ROLLBACK", `"select_id": 1,.*?"r_total_time_ms": ([\d.e-]+)`
+	const (
+		runs       = 3
+		longEnough = 200 * time.Millisecond
+	)
+	sql := "SET max_statement_time = %g; BEGIN; ANALYZE FORMAT=JSON %s; ROLLBACK"
+	pattern := `"select_id": 1,.*?"r_total_time_ms": ([\d.e-]+)`
 	if s.engine == postgres {
-		sql, pattern = "SET statement_timeout = '%gs'; BEGIN; EXPLAIN (ANALYZE, TIMING OFF) %s; ROLLBACK", `Execution Time: ([\d.]+)`
+		sql = "SET statement_timeout = '%gs'; BEGIN; EXPLAIN (ANALYZE, TIMING OFF) %s; ROLLBACK"
+		pattern = `Execution Time: ([\d.]+)`
 	}
+
 	best := time.Duration(math.MaxInt64)
 	for i := 0; i < runs && (i == 0 || best < longEnough); i++ {
 		start := time.Now()

@@ -88,6 +88,7 @@ func TestDriversWithPlans(t *testing.T) {
 					require.NoError(t, err, s.name)
 				}
 			}
+
 			time.Sleep(2 * tick) // for the last digests
 			checkNoSecrets(t, a, id, a.plansOfAll(t, a.instance(t, server)))
 		})
@@ -99,7 +100,8 @@ var waiting = []string{"idle", "abandon", "dominant"}
 
 // plansOfAll returns the output of query-plan for each digest of an instance.
 func (a *agent) plansOfAll(t *testing.T, in instance) map[string][]byte {
-	outputs, planned := map[string][]byte{}, map[string]int{}
+	outputs := map[string][]byte{}
+	planned := map[string]int{}
 	for _, d := range in.Digests {
 		if agentpb.IsStatement(d.ID) {
 			reply, out := a.queryPlan(in.ID, d.ID)
@@ -109,6 +111,7 @@ func (a *agent) plansOfAll(t *testing.T, in instance) map[string][]byte {
 			}
 		}
 	}
+
 	t.Logf("%d digests, with these plans: %v", len(outputs), planned)
 	assert.Greater(t, planned[agentpb.BasisSampled]+planned[agentpb.BasisGeneric], 10, "digests with a plan")
 	assert.NotZero(t, planned[agentpb.BasisSampled], "plans that were made with literals")

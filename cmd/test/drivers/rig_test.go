@@ -39,8 +39,11 @@ func TestMain(m *testing.M) {
 	if os.Getenv(inside) != "" {
 		os.Exit(m.Run())
 	}
+
 	cmd := exec.Command("/proc/self/exe", os.Args[1:]...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), inside+"=1"), os.Stdout, os.Stderr
+	cmd.Env = append(os.Environ(), inside+"=1")
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Run(); err != nil {
 		if exit := (*exec.ExitError)(nil); !errors.As(err, &exit) {
@@ -107,6 +110,7 @@ func startServer(t *testing.T, e engine, tree, name string, args ...string) *dbs
 		o.Dir = filepath.Join(filepath.Dir(tree), "work", name)
 		s, err = dbserver.StartMongoDB(t.Context(), "8", o)
 	}
+
 	require.NoError(t, err)
 	leave, err := lab.Apart(s.PID, cgroupOf(name))
 	t.Cleanup(func() {

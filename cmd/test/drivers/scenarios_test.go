@@ -5,7 +5,11 @@ package drivers
 // Each list ends with the scenario that fills the agent's list of digests, if it has one.
 
 func postgresScenarios() []scenario {
-	const python, node, java = "postgres_client.py", "client.js", "Client.java"
+	const (
+		python = "postgres_client.py"
+		node   = "client.js"
+		java   = "Client.java"
+	)
 	return []scenario{
 		{client: python, name: "long_statements", check: longSQL("plain_0000")},
 		{client: python, name: "long_django_queries", check: calls{
@@ -40,7 +44,11 @@ func postgresScenarios() []scenario {
 
 // mysqlScenarios run on both MySQL and MariaDB.
 func mysqlScenarios() []scenario {
-	const python, node, java = "mysql_client.py", "client.js", "Client.java"
+	const (
+		python = "mysql_client.py"
+		node   = "client.js"
+		java   = "Client.java"
+	)
 	return []scenario{
 		{client: python, name: "long_statements", check: longSQL("plain_0000")},
 		{client: node, name: "mysql_long_prepared_statements", check: longSQL("prepared_0000")},
@@ -63,7 +71,10 @@ func mysqlScenarios() []scenario {
 }
 
 func redisScenarios() []scenario {
-	const python, node = "redis_client.py", "client.js"
+	const (
+		python = "redis_client.py"
+		node   = "client.js"
+	)
 	return []scenario{
 		{client: python, name: "abandoned", check: abandoned("^debug", 1)},
 		{client: python, name: "idle_worker", check: idle},

@@ -47,9 +47,11 @@ func startReplicaSet(t *testing.T, tree, name, role string) string {
 
 // limitCPU sets a cgroup's quota without the agent's knowledge, until the test ends.
 func limitCPU(t *testing.T, cgroup, microseconds string) {
-	file, unlimited := "cpu.max", "max"
+	file := "cpu.max"
+	unlimited := "max"
 	if kerneltest.CgroupV1() {
-		file, unlimited = "cpu.cfs_quota_us", "-1"
+		file = "cpu.cfs_quota_us"
+		unlimited = "-1"
 	}
 	file = kerneltest.CgroupFile(kerneltest.CgroupDir(cgroup), file)
 	require.NoError(t, os.WriteFile(file, []byte(microseconds), 0))

@@ -62,6 +62,7 @@ func summaryOf(t *testing.T, db *sql.DB) totals {
 		require.NoError(t, rows.Scan(&text, &calls, &errors))
 		all.add(text, calls, errors)
 	}
+
 	require.NoError(t, rows.Err())
 	return all
 }
@@ -75,13 +76,16 @@ func TestDriversOnTiDB(t *testing.T) {
 func runDriversOnTiDB(t *testing.T, tls bool) {
 	tree := debianTree(t)
 	server, to := startForDrivers(t, tidb, tree, tls)
-	sysbenchTLS, goTLS := "--mysql-ssl=off", ""
+	sysbenchTLS := "--mysql-ssl=off"
+	goTLS := ""
 	if tls {
-		sysbenchTLS, goTLS = "--mysql-ssl=on", "&tls=skip-verify"
+		sysbenchTLS = "--mysql-ssl=on"
+		goTLS = "&tls=skip-verify"
 		for _, name := range []string{"cacert.pem", "client-cert.pem", "client-key.pem"} { // sysbench has fixed names
 			require.NoError(t, os.Symlink("tidb.pem", filepath.Join(tree, name)))
 		}
 	}
+
 	admin := openTiDB(t, overTCP(server), "?multiStatements=true"+goTLS)
 	execute(t, admin, fmt.Sprint("SET GLOBAL require_secure_transport = ", tls))
 	execute(t, admin, "CREATE DATABASE shop; CREATE TABLE shop.account (id int PRIMARY KEY, note text);"+
@@ -123,7 +127,8 @@ func runDriversOnTiDB(t *testing.T, tls bool) {
 			t.Log("calls and errors:", want)
 			time.Sleep(tick + poll) // a count that is too high passes through the right value
 			assert.EventuallyWithT(t, func(c *assert.CollectT) {
-				got, r := totals{}, newReport(before, a.instance(c, server), nil)
+				got := totals{}
+				r := newReport(before, a.instance(c, server), nil)
 				for _, d := range r.digests {
 					got.add(d.Text, d.calls(), int(d.Errors))
 				}
@@ -131,6 +136,7 @@ func runDriversOnTiDB(t *testing.T, tls bool) {
 			}, patience/3, poll)
 		})
 	}
+
 	// The driver joins these updates into one text of more than 16 KiB, whose digest then has all their calls.
 	t.Run("jdbc_rewritten_and_truncated", func(t *testing.T) {
 		execute(t, admin, "TRUNCATE shop.account")
@@ -148,7 +154,10 @@ func runDriversOnTiDB(t *testing.T, tls bool) {
 
 // goClient uses go-sql-driver, which closes a statement without waiting and then prepares the next.
 func goClient(address, options string) func(*testing.T) {
-	const insert, note = "INSERT INTO account VALUES (?, ?)", "hush-literal"
+	const (
+		insert = "INSERT INTO account VALUES (?, ?)"
+		note   = "hush-literal"
+	)
 	return func(t *testing.T) {
 		db := openTiDB(t, address, "shop?multiStatements=true"+options)
 		for id := range rounds {
@@ -164,8 +173,14 @@ func goClient(address, options string) func(*testing.T) {
 // TestStatementFaultsOnTiDB needs the virtual machine for netem.
 func TestStatementFaultsOnTiDB(t *testing.T) {
 	require.NotEmpty(t, os.Getenv("VMTEST"), "run this test with -exec bin/vmtest, as make tidb-test does")
-	const update, other = "update account set n = n + 1 where id = ?", "select n from account where id = ?"
-	const selected, delay = "statement=update account set n = n + ? where id = ?", 2 * time.Second
+	const (
+		update = "update account set n = n + 1 where id = ?"
+		other  = "select n from account where id = ?"
+	)
+	const (
+		selected = "statement=update account set n = n + ? where id = ?"
+		delay    = 2 * time.Second
+	)
 	a := startAgent(t)
 	require.NoError(t, bed.JoinNetns(t.Context(), "tidb", "veth-tidb", 1))
 	require.NoError(t, kerneltest.CreateCgroup(kerneltest.CgroupDir("tidb")))
@@ -199,7 +214,8 @@ func TestStatementFaultsOnTiDB(t *testing.T) {
 			}, patience, poll, "the %s update %s", form, what)
 		}
 		require.EventuallyWithT(t, func(c *assert.CollectT) {
-			start, n := time.Now(), 0
+			start := time.Now()
+			n := 0
 			require.NoError(c, text.QueryRowContext(t.Context(), other, 1).Scan(&n))
 			assert.Less(c, time.Since(start), delay, "another statement is not delayed")
 			assert.Equal(c, updated, n, "only the successful updates have an effect")

@@ -55,6 +55,7 @@ func startForDrivers(t *testing.T, e engine, tree string, tls bool) (*dbserver.S
 			"--tls-port", strconv.Itoa(port), "--tls-cert-file", inTree, "--tls-key-file", inTree, "--tls-auth-clients", "no",
 		}
 	}
+
 	server := startServer(t, e, tree, string(e), args...)
 	if to.port == 0 {
 		to.port = server.Port

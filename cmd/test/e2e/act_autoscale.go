@@ -19,7 +19,11 @@ import (
 
 // The CPU limits of the orders pods, in millicores. The first is low enough to throttle on a busy emulated node, and all
 // fit a NUMA node with one CPU.
-const starvedCPU, grownCPU, originalCPU = 250, 500, 400
+const (
+	starvedCPU  = 250
+	grownCPU    = 500
+	originalCPU = 400
+)
 
 // autoscaling is the state of the autoscale case.
 type autoscaling struct {
@@ -41,9 +45,11 @@ func (s *stage) autoscale(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	if err := a.growUnderLoad(ctx); err != nil {
 		return err
 	}
+
 	after, err := a.totalRestarts(ctx)
 	s.figures.Equal("restarts during autoscaling", float64(after-before), "", 0)
 	s.figures.AtLeast("statements during autoscaling, none of which failed", float64(a.answered.Load()), "", 1)
@@ -91,17 +97,20 @@ func (a *autoscaling) grow(ctx context.Context) error {
 	if err := a.configure(ctx, `{"mode":"Grow","cpu":{"min":"%dm","max":"%dm"}}`, starvedCPU, grownCPU); err != nil {
 		return err
 	}
+
 	started := time.Now()
 	a.heavy.Store(true)
 	if err := a.awaitLimit(ctx, grownCPU, "orders-0"); err != nil {
 		return err
 	}
+
 	a.heavy.Store(false)
 	a.figures.Noted("from load to a larger limit by the kubelet", "s", time.Since(started).Seconds())
 	resizes, err := a.awaitCluster(ctx, grownCPU)
 	if err != nil {
 		return err
 	}
+
 	first := slices.MinFunc(resizes, func(x, y v1alpha1.InstanceResize) int {
 		return x.Status.Targets[0].FinishedAt.Compare(y.Status.Targets[0].FinishedAt.Time)
 	}).Status.Targets[0]
@@ -144,6 +153,7 @@ func (a *autoscaling) awaitCluster(ctx context.Context, millicores int) (done []
 	if err := a.awaitLimit(ctx, millicores, ordersPods()...); err != nil {
 		return nil, err
 	}
+
 	err = a.await(ctx, "the resizes to complete", func(ctx context.Context) error {
 		all, err := a.automaticResizes(ctx)
 		// The controller retries growth that is rejected or times out on a slow node.
@@ -155,6 +165,7 @@ func (a *autoscaling) awaitCluster(ctx context.Context, millicores int) (done []
 				return fmt.Errorf("%s is %q: %v", z.Name, z.Status.Phase, z.Status.Conditions)
 			}
 		}
+
 		if err == nil && len(done) == 0 {
 			err = errors.New("there are none")
 		}
@@ -193,7 +204,8 @@ func (a *autoscaling) connect(ctx context.Context) (*pgx.Conn, error) {
 func (a *autoscaling) totalRestarts(ctx context.Context) (total int32, err error) {
 	for _, pod := range ordersPods() {
 		n, podErr := a.restarts(ctx, pod)
-		total, err = total+n, errors.Join(err, podErr)
+		total = total + n
+		err = errors.Join(err, podErr)
 	}
 	return total, err
 }

@@ -62,6 +62,7 @@ func (s *stage) leaveOwnCPUs(ctx context.Context) error {
 	if _, err := s.Node.Must(ctx, staticCPUs); err != nil {
 		return err
 	}
+
 	if err := s.Node.StartService(ctx, node.Kubelet); err != nil {
 		return err
 	}
@@ -71,14 +72,17 @@ func (s *stage) leaveOwnCPUs(ctx context.Context) error {
 	if err := s.PodReady(ctx, cluster.Namespace, "alone-0"); err != nil {
 		return err
 	}
+
 	was, err := s.control(ctx, "alone-0", "cpuset.cpus.effective", "cpuset.mems.effective")
 	if err != nil {
 		return err
 	}
+
 	own, err := numa.ParseCPUSet(was[0])
 	if err != nil || own.Len() != 1 {
 		return fmt.Errorf("the kubelet gave alone-0 the CPUs %q, and not one of its own", was[0])
 	}
+
 	c, err := s.mooring()
 	if err != nil {
 		return err
@@ -88,13 +92,15 @@ func (s *stage) leaveOwnCPUs(ctx context.Context) error {
 		if err := c.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: "alone"}, &p); err != nil {
 			return err
 		}
-		if says := condition(p.Status.Conditions, v1alpha1.PolicyApplied).Message; !strings.Contains(says, "the kubelet gave its pod CPUs") {
+		if says := condition(p.Status.Conditions,
+			v1alpha1.PolicyApplied).Message; !strings.Contains(says, "the kubelet gave its pod CPUs") {
 			return fmt.Errorf("its policy says %q", says)
 		}
 		return nil
 	}); err != nil {
 		return err
 	}
+
 	// A kubelet that starts writes the CPUs of all pods anew, and those of all others once it has
 	// given some away.
 	err = s.Eventually(ctx, "all others to be on a NUMA node, without CPU "+was[0], func(ctx context.Context) error {
@@ -103,10 +109,12 @@ func (s *stage) leaveOwnCPUs(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
+
 			has, err := numa.ParseCPUSet(now[0])
 			if err != nil || has.Intersect(own).Len() > 0 || len(now[1]) != 1 {
 				return fmt.Errorf("%s has CPUs %s and memory nodes %s", pod, now[0], now[1])
 			}
+
 			near, err := s.Node.ReadFile(ctx, "/sys/devices/system/node/node"+now[1]+"/cpulist")
 			if err != nil {
 				return err
@@ -120,11 +128,13 @@ func (s *stage) leaveOwnCPUs(ctx context.Context) error {
 	if err != nil {
 		s.say("%v", err)
 	}
+
 	s.figures.Equal("all others are placed within what the kubelet shares", truth(err == nil), "", 1)
 	now, err := s.control(ctx, "alone-0", "cpuset.cpus.effective", "cpuset.mems.effective")
 	if err != nil {
 		return err
 	}
+
 	s.say("alone-0 has CPU %s and memory nodes %s, as the kubelet gave them: CPU %s and %s", now[0], now[1], was[0], was[1])
 	s.figures.Equal("a pod with a processor of its own is left alone", truth(now[0] == was[0] && now[1] == was[1]), "", 1)
 	for _, pod := range databasePods() {

@@ -39,6 +39,7 @@ func (s *stage) loseEverything(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	redis, err := s.Pod(ctx, "cache-0")
 	if err != nil {
 		return err
@@ -46,12 +47,14 @@ func (s *stage) loseEverything(ctx context.Context) error {
 	if err := s.Apply(ctx, []byte(orphans)); err != nil {
 		return err
 	}
+
 	freeze, err1 := s.window(ctx, "orphan-freeze")
 	delay, err2 := s.window(ctx, "orphan-delay")
 	pid, err3 := s.Node.Must(ctx, agentPID)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
+
 	h := watchHandshakes(ctx, victim)
 	defer h.stop()
 	packets, err := s.record(ctx, node.PacketHits, counterRose)
@@ -69,9 +72,11 @@ func (s *stage) loseEverything(ctx context.Context) error {
 	if err := s.Node.StopService(ctx, node.Kubelet); err != nil {
 		return err
 	}
+
 	if err := s.killAgent(ctx, pid, delay, h, packets); err != nil {
 		return err
 	}
+
 	// The API server goes late: the longer it is away, the longer its clients back off afterwards.
 	time.Sleep(time.Until(freeze.surelyActiveUntil()))
 	if err := s.Control.Process.Kill(); err != nil {
@@ -80,6 +85,7 @@ func (s *stage) loseEverything(ctx context.Context) error {
 	if err := s.checkFreezeEnds(ctx, freeze, freezer); err != nil {
 		return err
 	}
+
 	freezer.stop()
 	if out, err := s.RedisAt(ctx, redis.Status.PodIP, "ping"); err != nil || out != "PONG" {
 		return fmt.Errorf("the thawed Redis does not answer: %q: %w", out, err)
@@ -98,16 +104,19 @@ func (s *stage) killAgent(ctx context.Context, pid string, delay faultWindow, h 
 	if _, err := s.Node.Must(ctx, "kill -9 "+pid); err != nil {
 		return err
 	}
+
 	killed, err := s.Node.Clock(ctx)
 	if err != nil {
 		return err
 	}
-	if _, err := s.Kubectl(ctx, "delete", "pod", "-n", system, "-l", "app.kubernetes.io/name=mooring-agent", "--force", "--grace-period=0"); err != nil {
+	if _, err := s.Kubectl(ctx, "delete", "pod", "-n", system, "-l", "app.kubernetes.io/name=mooring-agent", "--force",
+		"--grace-period=0"); err != nil {
 		return err
 	}
 	if err := s.checkOverrun(ctx, "packets delayed after the agent was killed for", packets, killed.Time, 5*time.Second); err != nil {
 		return err
 	}
+
 	s.figures.Equal("undelayed handshakes before the agent was killed", float64(h.fastBefore(activeUntil)), "", 0)
 	_, err = h.fastAfter(ctx, activeUntil)
 	return err
@@ -115,19 +124,23 @@ func (s *stage) killAgent(ctx context.Context, pid string, delay faultWindow, h 
 
 // checkFreezeEnds checks that the watchdog thaws a cgroup at the deadline, neither earlier nor later.
 func (s *stage) checkFreezeEnds(ctx context.Context, w faultWindow, r *recording) error {
-	if err := s.checkOverrun(ctx, "frozen after the deadline, with no agent and no API server, for", r, w.deadline, maxOverrun); err != nil {
+	if err := s.checkOverrun(ctx, "frozen after the deadline, with no agent and no API server, for", r, w.deadline,
+		maxOverrun); err != nil {
 		return err
 	}
+
 	samples, err := s.samplesAfter(ctx, r, w.deadline, 1)
 	if err != nil {
 		return err
 	}
+
 	early := 0
 	for _, sample := range samples {
 		if sample.After.Before(w.deadline.Add(-maxEarly)) && !isFrozen(sample, sample) {
 			early++
 		}
 	}
+
 	s.figures.Equal("samples of a thawed cgroup before the deadline", float64(early), "", 0)
 	return nil
 }
@@ -143,15 +156,18 @@ func (s *stage) allReturns(ctx context.Context) error {
 	// the faults: they count as being in force. The controller lists again when
 	// client-go's back-off ends, which doubles while there is no API server, up to
 	// 30 s and as much again by chance (client-go's tools/cache/reflector.go).
-	if err := s.refusedByController(ctx, "one-too-many", experimentText("one-too-many", "shop", "{policy: orders, pods: [orders-2]}", freezeRest), "ClusterBusy"); err != nil {
+	if err := s.refusedByController(ctx, "one-too-many",
+		experimentText("one-too-many", "shop", "{policy: orders, pods: [orders-2]}", freezeRest), "ClusterBusy"); err != nil {
 		return err
 	}
+
 	if err := s.Node.StartService(ctx, node.Kubelet); err != nil {
 		return err
 	}
 	if err := s.installed(ctx); err != nil {
 		return err
 	}
+
 	for _, name := range []string{"orphan-delay", "orphan-freeze"} {
 		e, err := s.ended(ctx, name)
 		if err != nil {
@@ -163,6 +179,7 @@ func (s *stage) allReturns(ctx context.Context) error {
 	if err := s.applied(ctx); err != nil {
 		return err
 	}
+
 	s.figures.Noted("all is reconciled after the API server's return", "s", time.Since(begun).Seconds())
 	for _, pod := range databasePods() {
 		if err := s.pinned(ctx, pod); err != nil {

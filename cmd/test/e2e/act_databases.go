@@ -23,7 +23,8 @@ func (s *stage) databasesAnswer(ctx context.Context) error {
 			return s.PostgreSQL(ctx, "orders-0", "SELECT count(*) > 0 FROM pg_stat_statements")
 		}, "t"},
 		{"both replicas stream", func() (string, error) {
-			return s.PostgreSQL(ctx, "orders-0", "SELECT string_agg(application_name, ' ' ORDER BY application_name) FROM pg_stat_replication WHERE state = 'streaming'")
+			return s.PostgreSQL(ctx, "orders-0",
+				"SELECT string_agg(application_name, ' ' ORDER BY application_name) FROM pg_stat_replication WHERE state = 'streaming'")
 		}, "orders-1 orders-2"},
 		{"ledger-0 answers", func() (string, error) { return s.MariaDB(ctx, "ledger-0", "SELECT 1") }, "1"},
 		{"cache-0 answers", func() (string, error) { return s.Redis(ctx, "cache-0", "ping") }, "PONG"},

@@ -29,16 +29,21 @@ func (s *stage) fillDisk(ctx context.Context) error {
 	if _, err := s.PostgreSQL(ctx, "orders-1", spill); err != nil {
 		return fmt.Errorf("before the fault: %w", err)
 	}
-	fault, message := "diskFull", "No space left"
+
+	fault := "diskFull"
+	message := "No space left"
 	if s.lacksBTF(ctx) {
 		if err := s.rejectedExperiment(ctx, "no-file-hooks", manifest("no-file-hooks", fault), "use file-denied"); err != nil {
 			return err
 		}
-		fault, message = "fileDenied", "Operation not permitted"
+		fault = "fileDenied"
+		message = "Operation not permitted"
 	}
+
 	if err := s.begin(ctx, name, manifest(name, fault)); err != nil {
 		return err
 	}
+
 	_, err := s.PostgreSQL(ctx, "orders-1", spill)
 	s.figures.Equal("a sort on the target fails with "+message, truth(err != nil && strings.Contains(err.Error(), message)), "", 1)
 	_, err = s.PostgreSQL(ctx, "orders-2", spill)
@@ -46,6 +51,7 @@ func (s *stage) fillDisk(ctx context.Context) error {
 	if err := s.abortAndVerify(ctx, name); err != nil {
 		return err
 	}
+
 	_, err = s.PostgreSQL(ctx, "orders-1", spill)
 	return err
 }
@@ -68,6 +74,7 @@ func (s *stage) delayDisk(ctx context.Context) error {
 	if _, err := s.plugin(ctx, "install", "--disk-delay"); err != nil {
 		return err
 	}
+
 	// The installation has restored the optional webhook, and the remaining acts test the controller's own answers.
 	_, err := s.Kubectl(ctx, "delete", "validatingwebhookconfiguration", webhookName)
 	if err := errors.Join(err, s.installed(ctx), s.applied(ctx)); err != nil {
@@ -104,10 +111,12 @@ func (s *stage) delayVolume(ctx context.Context) error {
 	if err := s.begin(ctx, name, diskDelayExperiment(name, replicaTarget)); err != nil {
 		return err
 	}
+
 	start := time.Now()
 	if _, err := s.Node.Must(ctx, "dd if=/dev/data/orders-1 of=/dev/null bs=4k count=4 iflag=direct"); err != nil {
 		return err
 	}
+
 	s.figures.AtLeast("four reads from the delayed volume", time.Since(start).Seconds(), "s", 4*diskDelay.Seconds())
 	if err := s.Node.StopService(ctx, node.Kubelet); err != nil {
 		return err
@@ -125,6 +134,7 @@ func (s *stage) delayVolume(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	if err := errors.Join(s.Node.StartService(ctx, node.Kubelet), s.installed(ctx)); err != nil {
 		return err
 	}

@@ -20,11 +20,13 @@ func (s *stage) checkDocker(ctx context.Context) error {
 	if err := errors.Join(errPod, errPlaced); err != nil {
 		return err
 	}
+
 	const format = "{{with .HostConfig}}{{.CpuQuota}} {{.Memory}} {{.MemorySwap}} {{.CpusetCpus}} {{.CpusetMems}}{{end}}"
 	record, err := s.Node.Must(ctx, "docker inspect --format '"+format+"' "+containerOf(p))
 	if err != nil {
 		return err
 	}
+
 	s.say("Docker's record of cache-0: %s", record)
 	s.figures.Equal("Docker has the size and the pin", truth(record == "30000 167772160 167772160 "+strings.Join(placed, " ")), "", 1)
 	// The kubelet's CPU manager sends such updates.
@@ -34,6 +36,7 @@ func (s *stage) checkDocker(ctx context.Context) error {
 	if err := s.limitsAre(ctx, "the size survives an update by Docker", "30000 100000", "167772160"); err != nil {
 		return err
 	}
+
 	return s.Eventually(ctx, "doctor to accept Docker", func(ctx context.Context) error {
 		out, err := s.program(ctx, s.ctl(), "doctor", node.Name, "-o", "json")
 		for _, name := range []string{"runtime", "runtime-spec", "limits-of-pods", "places-of-pods"} {

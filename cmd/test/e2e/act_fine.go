@@ -94,7 +94,8 @@ func (s *stage) breakFinely(ctx context.Context) error {
 		return fmt.Errorf("an experiment with a guard ended otherwise: %+v", e.Status)
 	}
 	s.say("%s after %.1f s of 300: %s", e.Status.Phase, e.Status.EndedAt.Sub(e.Status.StartedAt.Time).Seconds(), steady.Message)
-	s.figures.Equal("a guard ended the fault", truth(e.Status.Phase == v1alpha1.ExperimentAborted && steady.Status == metav1.ConditionFalse), "", 1)
+	s.figures.Equal("a guard ended the fault",
+		truth(e.Status.Phase == v1alpha1.ExperimentAborted && steady.Status == metav1.ConditionFalse), "", 1)
 	s.figures.Equal("and its end is verified", truth(isTrue(e.Status.Conditions, v1alpha1.RecoveryVerified) == nil), "", 1)
 
 	if err := s.begin(ctx, "hanging-storage", hangingStorage); err != nil {

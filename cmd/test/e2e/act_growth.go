@@ -63,12 +63,14 @@ func (s *stage) endCrashLoop(ctx context.Context) error {
 	if _, err := s.Kubectl(ctx, "delete", "pod", "store-0", "-n", cluster.Namespace); err != nil {
 		return err
 	}
+
 	if err := s.Apply(ctx, []byte(storePod)); err != nil {
 		return err
 	}
 	if err := s.awaitStore(ctx, 100, 64); err != nil {
 		return err
 	}
+
 	restarts, err := s.restarts(ctx, "store-0")
 	s.figures.Noted("restarts of the recreated pod", "", float64(restarts))
 	return err
@@ -82,6 +84,7 @@ func (s *stage) growOnFullNode(ctx context.Context) error {
 	if err := s.fillNode(ctx, 80); err != nil {
 		return err
 	}
+
 	for _, memory := range []int{64, 128} {
 		patch := fmt.Sprintf(`{"spec":{"autoscale":{"cpu":{"min":"400m","max":"400m"},"memory":{"min":"%dMi"}}}}`, memory)
 		if err := s.patchPolicy(ctx, "store", patch); err != nil {
@@ -91,10 +94,12 @@ func (s *stage) growOnFullNode(ctx context.Context) error {
 			return err
 		}
 	}
+
 	pod, err := s.Pod(ctx, "store-0")
 	if err != nil {
 		return err
 	}
+
 	s.figures.Equal("CPU request on the full node",
 		float64(pod.Spec.Containers[0].Resources.Requests.Cpu().MilliValue()), "m", 180)
 	// kubectl waits until the node has capacity for the next case.
@@ -119,14 +124,16 @@ func (s *stage) sumMillicores(ctx context.Context, kind, path string) (sum int64
 	out, err := s.Kubectl(ctx, "get", kind, "-A", "-o", "jsonpath="+path)
 	for field := range strings.FieldsSeq(out) {
 		q, invalid := resource.ParseQuantity(field)
-		sum, err = sum+q.MilliValue(), cmp.Or(err, invalid)
+		sum = sum + q.MilliValue()
+		err = cmp.Or(err, invalid)
 	}
 	return sum, err
 }
 
 // awaitStore waits until the server answers, and the kernel enforces a size.
 func (s *stage) awaitStore(ctx context.Context, millicores, memoryMiB int) error {
-	a, want := &autoscaling{stage: s}, []string{fmt.Sprint(100*millicores, 100000), fmt.Sprint(memoryMiB << 20)}
+	a := &autoscaling{stage: s}
+	want := []string{fmt.Sprint(100*millicores, 100000), fmt.Sprint(memoryMiB << 20)}
 	err := a.await(ctx, fmt.Sprintf("store-0 to serve with %dm and %dMi", millicores, memoryMiB),
 		func(ctx context.Context) error {
 			if _, err := s.Redis(ctx, "store-0", "PING"); err != nil {

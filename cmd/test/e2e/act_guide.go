@@ -60,6 +60,7 @@ func (s *stage) checkGuideResult(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var policies v1alpha1.DatabasePolicyList
 	var experiments v1alpha1.ChaosExperimentList
 	shop := client.InNamespace(cluster.Namespace)
@@ -70,6 +71,7 @@ func (s *stage) checkGuideResult(ctx context.Context) error {
 		return fmt.Errorf("the tutorials created %d policies and %d experiments, not one of each",
 			len(policies.Items), len(experiments.Items))
 	}
+
 	e := &experiments.Items[0]
 	for _, format := range []string{"html", "json"} {
 		report, err := s.program(ctx, s.ctl(), "chaos", "report", e.Name, "-n", e.Namespace, "-o", format)
@@ -78,10 +80,12 @@ func (s *stage) checkGuideResult(ctx context.Context) error {
 		}
 		s.figures.Equal("the "+format+" report names its target", truth(strings.Contains(report, e.Status.Targets[0].Pod)), "", 1)
 	}
+
 	verdict, err := s.awaitVerdict(ctx, e.Name)
 	if err != nil {
 		return err
 	}
+
 	s.figures.Equal("the tutorial's report is inconclusive", truth(strings.Contains(verdict.Message, "inconclusive")), "", 0)
 	return s.recovered(ctx, e)
 }

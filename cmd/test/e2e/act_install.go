@@ -52,6 +52,7 @@ func (s *stage) install(ctx context.Context) error {
 		"--webhook", "--page", "--node-faults", "node-isolate,node-restart"); err != nil {
 		return err
 	}
+
 	for _, args := range [][]string{
 		{"patch", "daemonset", "mooring-agent", "-n", system, "--type=json", "-p", agentTuning},
 		{"patch", "deployment", "mooring-controller", "-n", system, "--type=json", "-p", controllerTuning},
@@ -61,13 +62,16 @@ func (s *stage) install(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if err := s.uncordonForOneController(ctx); err != nil {
 		return err
 	}
+
 	out, err := s.plugin(ctx, "install")
 	if err != nil {
 		return err
 	}
+
 	s.figures.Noted("installed and Ready", "s", time.Since(start).Seconds())
 	s.figures.Equal("install prints a line for the node", truth(strings.Contains(out, node.Name)), "", 1)
 	if err := errors.Join(s.checkInstallation(ctx, 1), s.fetchCertificates(ctx)); err != nil {
@@ -145,6 +149,7 @@ func (s *stage) revisions(ctx context.Context) ([]string, error) {
 		byGeneration += ",validatingadmissionpolicies"
 		byVersion += ",validatingadmissionpolicybindings"
 	}
+
 	for field, kinds := range map[string]string{"generation": byGeneration, "resourceVersion": byVersion} {
 		out, err := s.Kubectl(ctx, "get", kinds, "-n", system, "-o",
 			`jsonpath={range .items[*]}{.kind}/{.metadata.name} {.metadata.uid} {.metadata.`+field+`}{"\n"}{end}`)
@@ -207,7 +212,8 @@ func (s *stage) installed(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		agents, controllers := ds.Status.NumberReady, deploy.Status.ReadyReplicas
+		agents := ds.Status.NumberReady
+		controllers := deploy.Status.ReadyReplicas
 		if ds.Status.ObservedGeneration < ds.Generation || ds.Status.UpdatedNumberScheduled != 1 || agents != 1 || controllers < 1 {
 			return fmt.Errorf("%d agents and %d controllers are Ready", agents, controllers)
 		}

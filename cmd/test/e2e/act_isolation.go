@@ -66,7 +66,8 @@ type isolationCase struct {
 
 // isolate has a NodePool protect a database by its grade. The scenarios check how neighbors are named and capped.
 func (s *stage) isolate(ctx context.Context) (err error) {
-	c, pool := &isolationCase{stage: s}, isolatingPool("noisyNeighbors: Report")
+	c := &isolationCase{stage: s}
+	pool := isolatingPool("noisyNeighbors: Report")
 	err = errors.Join(s.Apply(ctx, []byte(tenant)), s.Apply(ctx, pool))
 	for _, step := range []func(context.Context) error{c.awaitTeller, c.protect} {
 		if err == nil {
@@ -76,6 +77,7 @@ func (s *stage) isolate(ctx context.Context) (err error) {
 	if err != nil {
 		c.diagnose(ctx)
 	}
+
 	err = errors.Join(err, s.Delete(ctx, pool), s.Delete(ctx, []byte(tenant)))
 	return errors.Join(err, c.await(ctx, "teller to be deleted", func(ctx context.Context) error {
 		var pods corev1.PodList
@@ -100,6 +102,7 @@ func (c *isolationCase) awaitTeller(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	return c.await(ctx, "teller to have its limit", func(attempt context.Context) (err error) {
 		var p v1alpha1.DatabasePolicy
 		if err := api.Get(attempt, types.NamespacedName{Namespace: cluster.Namespace, Name: "teller"}, &p); err != nil {
@@ -116,10 +119,15 @@ func (c *isolationCase) awaitTeller(ctx context.Context) error {
 // protect checks that the weight of a grade reaches the kernel and systemd, and leaves both with the pool.
 func (c *isolationCase) protect(ctx context.Context) error {
 	slice := podSlice(c.teller)
-	file, property, core := slice+"/cpu.weight", "CPUWeight", "10000"
+	file := slice + "/cpu.weight"
+	property := "CPUWeight"
+	core := "10000"
 	if c.Profile.Cgroup == 1 {
-		file, property, core = "cpu/"+slice+"/cpu.shares", "CPUShares", "262144"
+		file = "cpu/" + slice + "/cpu.shares"
+		property = "CPUShares"
+		core = "262144"
 	}
+
 	original, err := c.Node.ReadFile(ctx, "/sys/fs/cgroup/"+file)
 	script := fmt.Sprintf("cat /sys/fs/cgroup/%s; systemctl show --value -p %s $(basename %s)", file, property, slice)
 	awaitWeight := func(want string) error {
@@ -135,6 +143,7 @@ func (c *isolationCase) protect(ctx context.Context) error {
 	if err := errors.Join(err, c.Apply(ctx, pool)); err != nil {
 		return err
 	}
+
 	if err := awaitWeight(core); err != nil {
 		return err
 	}

@@ -46,6 +46,7 @@ func (s *stage) freezeServer(ctx context.Context) error {
 	if err := s.Control.Process.Freeze(ctx); err != nil {
 		return err
 	}
+
 	one, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	_, err := s.Pod(one, "cache-0")
@@ -57,6 +58,7 @@ func (s *stage) freezeServer(ctx context.Context) error {
 	if terr := s.Control.Process.Thaw(); terr != nil {
 		return terr
 	}
+
 	if err == nil {
 		_, err = s.Pod(ctx, "cache-0")
 	}
@@ -74,6 +76,7 @@ func (s *stage) restartServer(ctx context.Context) error {
 	if _, err := s.Pod(ctx, "cache-0"); err == nil {
 		return errors.New("the stopped API server answered")
 	}
+
 	if _, err := s.MariaDBAt(ctx, ledger.Status.PodIP, "SELECT 1"); err != nil {
 		return err
 	}
@@ -124,6 +127,7 @@ func (s *stage) killContainer(ctx context.Context) error {
 	if _, err := s.Node.Must(ctx, "kill -9 $(pidof redis-server)"); err != nil {
 		return err
 	}
+
 	return s.Eventually(ctx, "cache-0 to be restarted and Ready", func(ctx context.Context) error {
 		after, err := s.Pod(ctx, "cache-0")
 		if err != nil {
@@ -138,10 +142,14 @@ func (s *stage) killContainer(ctx context.Context) error {
 }
 
 func (s *stage) moveFiles(ctx context.Context) error {
-	const name, content = "/tmp/e2e", "back and forth\n"
+	const (
+		name    = "/tmp/e2e"
+		content = "back and forth\n"
+	)
 	if err := s.Node.WriteFile(ctx, name, strings.NewReader(content)); err != nil {
 		return err
 	}
+
 	b, err := s.Node.ReadFile(ctx, name)
 	if err == nil && string(b) != content {
 		err = fmt.Errorf("%q came back as %q", content, b)
@@ -150,10 +158,13 @@ func (s *stage) moveFiles(ctx context.Context) error {
 }
 
 func (s *stage) runPrometheus(ctx context.Context) error {
-	p, err := s.StartPrometheus(ctx, "global: {scrape_interval: 1s}\nscrape_configs:\n  - job_name: self\n    static_configs: [{targets: ['"+cluster.PrometheusAddress+"']}]\n")
+	p, err := s.StartPrometheus(ctx,
+		"global: {scrape_interval: 1s}\nscrape_configs:\n  - job_name: self\n    static_configs: [{targets: ['"+
+			cluster.PrometheusAddress+"']}]\n")
 	if err != nil {
 		return err
 	}
+
 	err = s.Eventually(ctx, "a scrape", func(ctx context.Context) error {
 		v, err := p.Value(ctx, "up")
 		if err == nil && v != 1 {

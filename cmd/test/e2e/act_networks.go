@@ -19,6 +19,7 @@ func (s *stage) breakNetworks(ctx context.Context) error {
 	if len(pods) == 0 {
 		pods = []string{"orders-1"}
 	}
+
 	for _, pod := range pods {
 		for _, c := range []networkCase{
 			{"slow-sender", "{networkDelay: {delay: 300ms, direction: From}}", requireDelayed},
@@ -45,13 +46,17 @@ func (s *stage) breakNetwork(ctx context.Context, pod string, c networkCase) err
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
-	name, target := c.name+"-"+pod, fmt.Sprintf("{policy: %s, pods: [%s]}", p.Labels["app"], pod)
+
+	name := c.name + "-" + pod
+	target := fmt.Sprintf("{policy: %s, pods: [%s]}", p.Labels["app"], pod)
 	if err := s.begin(ctx, name, experimentText(name, cluster.Namespace, target, "fault: "+c.fault+"\n  duration: 5m")); err != nil {
 		return err
 	}
+
 	for _, address := range addresses {
 		s.figures.Equal(name+" affects "+address, truth(c.affected(address) == nil), "", 1)
 	}
+
 	for _, address := range []string{neighbor, node.Address} {
 		if err := undelayed(ctx, address); err != nil {
 			return fmt.Errorf("%s is no target: %w", address, err)
@@ -60,6 +65,7 @@ func (s *stage) breakNetwork(ctx context.Context, pod string, c networkCase) err
 	if err := s.abortAndVerify(ctx, name); err != nil {
 		return err
 	}
+
 	for _, address := range addresses {
 		if err := undelayed(ctx, address); err != nil {
 			return fmt.Errorf("%s after the abort: %w", address, err)

@@ -28,10 +28,12 @@ spec:
 
 // isolateNode cuts all databases of the node off, once all their policies allow it.
 func (s *stage) isolateNode(ctx context.Context) error {
-	if err := s.refusedByController(ctx, "not-everybodys-node", experimentText("not-everybodys-node", "shop", "{policy: cache}", "fault: {nodeIsolate: {}}\n  duration: 10s"),
+	if err := s.refusedByController(ctx, "not-everybodys-node",
+		experimentText("not-everybodys-node", "shop", "{policy: cache}", "fault: {nodeIsolate: {}}\n  duration: 10s"),
 		"NotAllowed"); err != nil {
 		return err
 	}
+
 	for name, patch := range map[string]string{
 		"orders": `{"spec":{"chaos":{"allow":true,"allowNode":true,"maxAffected":"100%"}}}`,
 		"ledger": `{"spec":{"chaos":{"allow":true,"allowNode":true,"maxAffected":1}}}`,
@@ -41,9 +43,11 @@ func (s *stage) isolateNode(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if err := s.applied(ctx); err != nil {
 		return err
 	}
+
 	var addresses []string
 	for _, pod := range databasePods() {
 		address, err := s.serverAddress(ctx, pod)
@@ -55,6 +59,7 @@ func (s *stage) isolateNode(ctx context.Context) error {
 	if err := s.begin(ctx, "isolated-node", isolatedNode); err != nil {
 		return err
 	}
+
 	var cutOff atomic.Int32
 	var all sync.WaitGroup // who waits for an answer that does not come waits as long as the fault lasts
 	for _, address := range addresses {
@@ -67,11 +72,13 @@ func (s *stage) isolateNode(ctx context.Context) error {
 			c.Close()
 		})
 	}
+
 	all.Wait()
 	s.figures.Equal("databases that cannot be reached while their node is isolated", float64(cutOff.Load()), "", float64(len(addresses)))
 	if err := s.abortAndVerify(ctx, "isolated-node"); err != nil {
 		return err
 	}
+
 	for name, patch := range map[string]string{
 		"orders": `{"spec":{"chaos":{"allowNode":null,"maxAffected":null}}}`,
 		"ledger": `{"spec":{"chaos":null}}`,
@@ -90,7 +97,8 @@ func (s *stage) patchPolicy(ctx context.Context, name, patch string) error {
 		return err
 	}
 	p := &v1alpha1.DatabasePolicy{}
-	p.Namespace, p.Name = cluster.Namespace, name
+	p.Namespace = cluster.Namespace
+	p.Name = name
 	if err := c.Patch(ctx, p, client.RawPatch(types.MergePatchType, []byte(patch))); err != nil {
 		return fmt.Errorf("change policy %q: %w", name, err)
 	}

@@ -25,18 +25,22 @@ func (s *stage) operate(ctx context.Context) error {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		return fmt.Errorf("write experiment: %w", err)
 	}
+
 	// The plugin deletes its own dry runs, so the wait command needs one that was applied.
-	applied := experimentText("planned", cluster.Namespace, "{policy: orders, role: replica}", "fault: {networkDelay: {delay: 100ms}}\n  duration: 5s\n  dryRun: true")
+	applied := experimentText("planned", cluster.Namespace, "{policy: orders, role: replica}",
+		"fault: {networkDelay: {delay: 100ms}}\n  duration: 5s\n  dryRun: true")
 	if err := s.Apply(ctx, []byte(applied)); err != nil {
 		return err
 	}
+
 	for _, c := range []struct {
 		says string
 		args []string
 	}{
 		{"orders", []string{"status", "-A"}},
 		{"statements-fentry", []string{"doctor", node.Name}},
-		{"orders-", []string{"chaos", "run", "-n", cluster.Namespace, "--policy", "orders", "--role", "replica", "--fault", "net-delay", "--set", "delay=100ms",
+		{"orders-", []string{"chaos", "run", "-n", cluster.Namespace, "--policy", "orders", "--role", "replica", "--fault", "net-delay",
+			"--set", "delay=100ms",
 			"--set", "replication=true", "--duration", "5s", "--name", "dry", "--dry-run", "--watch"}},
 		{"planned", []string{"wait", "experiment", "planned", "-n", cluster.Namespace, timeoutFlag()}},
 		{"orders-", []string{"plan", file}},
@@ -50,12 +54,14 @@ func (s *stage) operate(ctx context.Context) error {
 		s.show("kubectl mooring "+strings.Join(c.args, " "), out)
 		s.figures.Equal("kubectl mooring "+c.args[0]+" answers", truth(strings.Contains(strings.ToLower(out), c.says)), "", 1)
 	}
+
 	if err := s.strangers(); err != nil {
 		return err
 	}
 	if err := s.release(ctx); err != nil {
 		return err
 	}
+
 	for _, program := range []string{"mooring-agent", "mooring-controller"} {
 		used, err := s.resident(ctx, "/"+program)
 		if err != nil {
@@ -68,10 +74,12 @@ func (s *stage) operate(ctx context.Context) error {
 
 // release has somebody who may only change experiments try to let a suspended one begin.
 func (s *stage) release(ctx context.Context) error {
-	if err := s.Apply(ctx, []byte(experimentText("tomorrow", cluster.Namespace, "{policy: orders, role: replica}", "fault: {freeze: {}}\n  duration: 5s\n  suspend: true"))); err != nil {
+	if err := s.Apply(ctx, []byte(experimentText("tomorrow", cluster.Namespace, "{policy: orders, role: replica}",
+		"fault: {freeze: {}}\n  duration: 5s\n  suspend: true"))); err != nil {
 		return err
 	}
-	if _, err := s.Kubectl(ctx, "create", "rolebinding", "-n", cluster.Namespace, "operators", "--clusterrole=mooring-operator", "--user=olga"); err != nil {
+	if _, err := s.Kubectl(ctx, "create", "rolebinding", "-n", cluster.Namespace, "operators", "--clusterrole=mooring-operator",
+		"--user=olga"); err != nil {
 		return err
 	}
 	if err := s.Eventually(ctx, "the role binding to take effect", func(ctx context.Context) error {
@@ -80,19 +88,24 @@ func (s *stage) release(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	change := func(spec string) (string, error) {
-		return s.Kubectl(ctx, "patch", "chaos", "-n", cluster.Namespace, "tomorrow", "--as=olga", "--type=merge", "-p", `{"spec":{`+spec+`}}`)
+		return s.Kubectl(ctx, "patch", "chaos", "-n", cluster.Namespace, "tomorrow", "--as=olga", "--type=merge", "-p",
+			`{"spec":{`+spec+`}}`)
 	}
 	_, err := change(`"suspend":false`)
 	s.say("an operator lets a suspended experiment begin: %v", err)
-	s.figures.Equal("an operator lets no experiment begin", truth(err != nil && strings.Contains(err.Error(), "requires permission to create chaosexperiments")), "", 1)
+	s.figures.Equal("an operator lets no experiment begin",
+		truth(err != nil && strings.Contains(err.Error(), "requires permission to create chaosexperiments")), "", 1)
 	if _, err := change(`"abort":true`); err != nil {
 		return err
 	}
+
 	e, err := s.ended(ctx, "tomorrow")
 	if err != nil {
 		return err
 	}
+
 	s.figures.Equal("an operator aborts one that is suspended", truth(e.Status.Phase == v1alpha1.ExperimentAborted), "", 1)
 	return nil
 }
@@ -108,6 +121,7 @@ func (s *stage) reported(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	s.show("kubectl mooring chaos report "+name+" -n "+cluster.Namespace, out)
 	s.figures.Equal("the report names its target", truth(strings.Contains(out, "orders-1") || strings.Contains(out, "orders-2")), "", 1)
 	return nil
@@ -135,10 +149,12 @@ func (s *stage) strangers() error {
 	if err != nil {
 		return fmt.Errorf("read certificate: %w", err)
 	}
+
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(ca) {
 		return errors.New("ca.crt holds no certificate")
 	}
+
 	greet := func(who string) (bool, error) {
 		c := &tls.Config{RootCAs: roots, ServerName: "mooring-agent", MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}}
 		if who != "" {
@@ -148,6 +164,7 @@ func (s *stage) strangers() error {
 			}
 			c.Certificates = []tls.Certificate{pair}
 		}
+
 		conn, err := tls.Dial("tcp", node.IP+":9751", c)
 		if err != nil {
 			return false, nil

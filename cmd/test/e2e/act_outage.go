@@ -89,7 +89,8 @@ func (s *stage) loseControl(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.say("%s: %s, %s after %v", a.name, e.Status.Phase, e.Status.Targets[0].Reason, e.Status.EndedAt.Sub(e.Status.StartedAt.Time).Round(time.Second))
+		s.say("%s: %s, %s after %v", a.name, e.Status.Phase, e.Status.Targets[0].Reason,
+			e.Status.EndedAt.Sub(e.Status.StartedAt.Time).Round(time.Second))
 		if t := e.Status.Targets[0]; a.loss == string(v1alpha1.Recover) && t.EndedAt != nil {
 			s.figures.AtMost("a fault that is to end with its controller ended after", t.EndedAt.Sub(clock.Time).Seconds(), "s", 60)
 		}

@@ -23,9 +23,11 @@ func (s *stage) askPanels(ctx context.Context) error {
 	asked := len(empty)
 	for end := time.Now().Add(cluster.Timeout); ; time.Sleep(time.Second) {
 		// Some are of what was written to a disk within the last minute, and of waiting for that.
-		if _, err := s.Kubectl(ctx, "exec", "-n", cluster.Namespace, "ledger-0", "--", "dd", "if=/dev/zero", "of=/var/lib/mysql/copy", "bs=64k", "count=1", "conv=fsync"); err != nil {
+		if _, err := s.Kubectl(ctx, "exec", "-n", cluster.Namespace, "ledger-0", "--", "dd", "if=/dev/zero", "of=/var/lib/mysql/copy",
+			"bs=64k", "count=1", "conv=fsync"); err != nil {
 			return err
 		}
+
 		var errs []error
 		empty = slices.DeleteFunc(empty, func(q panels.Query) bool {
 			samples, err := s.prometheus.Query(ctx, q.Expr)
@@ -35,13 +37,16 @@ func (s *stage) askPanels(ctx context.Context) error {
 		if err := errors.Join(errs...); err != nil {
 			return err
 		}
+
 		if len(empty) == 0 || time.Now().After(end) {
 			break
 		}
 	}
+
 	for _, q := range empty {
 		s.say("NO DATA: %s (%s)\n         %s", q.Where, q.Needs, q.Expr)
 	}
+
 	s.figures.AtLeast("queries of dashboards that only such a node can answer", float64(asked), "", 1)
 	s.figures.Equal("and those without data", float64(len(empty)), "", 0)
 	return nil

@@ -28,6 +28,7 @@ func (s *stage) restartInPlace(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	before, err := s.Pod(ctx, "cache-0")
 	if err != nil {
 		return err
@@ -35,6 +36,7 @@ func (s *stage) restartInPlace(ctx context.Context) error {
 	if err := s.Apply(ctx, []byte(killCache)); err != nil {
 		return err
 	}
+
 	id, err := s.nextContainer(ctx, before)
 	if err != nil {
 		return err
@@ -44,9 +46,11 @@ func (s *stage) restartInPlace(ctx context.Context) error {
 	} else {
 		err = s.pinned(ctx, "cache-0")
 	}
+
 	if err != nil {
 		return err
 	}
+
 	_, err = s.ended(ctx, "cache-killed")
 	return err
 }
@@ -57,6 +61,7 @@ func (s *stage) createdOn(ctx context.Context, id, mems string) error {
 	if err != nil {
 		return err
 	}
+
 	var spec struct {
 		Linux struct {
 			Resources struct {
@@ -67,6 +72,7 @@ func (s *stage) createdOn(ctx context.Context, id, mems string) error {
 	if err := json.Unmarshal(b, &spec); err != nil {
 		return fmt.Errorf("read what the container was made of: %w", err)
 	}
+
 	cpu := spec.Linux.Resources.CPU
 	s.say("cache-0 was on memory node %q; its next container was made for CPUs %q and node %q", mems, cpu.CPUs, cpu.Mems)
 	s.figures.Equal("a restarted container starts on its NUMA node", truth(mems != "" && cpu.Mems == mems), "", 1)

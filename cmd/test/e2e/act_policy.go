@@ -56,6 +56,7 @@ func (s *stage) declare(ctx context.Context) error {
 	if err := s.applied(ctx); err != nil {
 		return err
 	}
+
 	took := time.Since(begun).Seconds()
 	s.say("all policies are applied %.1f s after they were made", took)
 	s.figures.Noted("policies applied: found, declared, pinned", "s", took)
@@ -63,6 +64,7 @@ func (s *stage) declare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	s.show("kubectl mooring instances -n "+cluster.Namespace, out)
 	for _, pod := range databasePods() {
 		if err := s.pinned(ctx, pod); err != nil {
@@ -78,6 +80,7 @@ func (s *stage) applied(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for name, pods := range map[string]int32{"orders": 3, "ledger": 1, "cache": 1} {
 		if err := s.Eventually(ctx, "policy "+name+" to be applied", func(ctx context.Context) error {
 			var p v1alpha1.DatabasePolicy
@@ -90,6 +93,7 @@ func (s *stage) applied(ctx context.Context) error {
 			if err := isTrue(p.Status.Conditions, v1alpha1.PolicyApplied); err != nil {
 				return err
 			}
+
 			if p.Status.Ready != pods {
 				return fmt.Errorf("%d of %d pods are ready", p.Status.Ready, pods)
 			}
@@ -151,6 +155,7 @@ func onNode(stat string, node int) float64 {
 		if kind, _, _ := strings.Cut(f[0], "="); kind != "anon" && kind != "shmem" { // v1 appends the total
 			continue
 		}
+
 		for _, kv := range f[1:] {
 			k, v, _ := strings.Cut(kv, "=")
 			n, err := strconv.ParseFloat(v, 64)

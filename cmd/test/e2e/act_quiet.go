@@ -37,6 +37,7 @@ func (s *stage) moveInQuietHour(ctx context.Context) error {
 	if err := s.makeRoom(ctx, was[0]); err != nil {
 		return err
 	}
+
 	week, err := quietNow("shop/cache-0/redis", time.Now())
 	if err != nil {
 		return err
@@ -48,13 +49,16 @@ func (s *stage) moveInQuietHour(ctx context.Context) error {
 	if _, err := s.Node.Must(ctx, "kill -9 $("+agentPID+") && mv /var/lib/mooring/week /var/lib/mooring/profiles"); err != nil {
 		return err
 	}
+
 	if err := s.Apply(ctx, fmt.Appendf(nil, unevenPool, 90/s.cpus, 96/s.cpus)); err != nil {
 		return err
 	}
+
 	c, err := s.mooring()
 	if err != nil {
 		return err
 	}
+
 	var moved v1alpha1.PoolMove
 	if err := s.Eventually(ctx, "cache-0 to be moved", func(ctx context.Context) error {
 		var p v1alpha1.NodePool
@@ -69,11 +73,14 @@ func (s *stage) moveInQuietHour(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	now, err := s.control(ctx, "cache-0", "cpuset.mems.effective")
 	if err != nil {
 		return err
 	}
-	s.say("%s went from NUMA node %d to %d: %s %s; the kernel had %s and has %s", moved.Instance, moved.From, moved.To, moved.State, moved.Message, was[0], now[0])
+
+	s.say("%s went from NUMA node %d to %d: %s %s; the kernel had %s and has %s", moved.Instance, moved.From, moved.To, moved.State,
+		moved.Message, was[0], now[0])
 	s.figures.Equal("a database left a full NUMA node in a quiet hour", truth(moved.State == v1alpha1.MoveMoved && now[0] != was[0]), "", 1)
 	return s.pinned(ctx, "cache-0")
 }
@@ -83,11 +90,13 @@ func (s *stage) makeRoom(ctx context.Context, but string) error {
 	if err := s.bringCtl(ctx); err != nil {
 		return err
 	}
+
 	for _, pod := range databasePods() {
 		on, err := s.control(ctx, pod, "cpuset.mems.effective")
 		if err != nil {
 			return err
 		}
+
 		p, err := s.Pod(ctx, pod)
 		if err != nil {
 			return err
@@ -95,7 +104,8 @@ func (s *stage) makeRoom(ctx context.Context, but string) error {
 		if on[0] == but {
 			continue
 		}
-		if _, err := s.Node.Must(ctx, s.guestCtl()+" resize shop/"+pod+"/"+p.Spec.Containers[0].Name+" --cpu 100m --raw --at-once"); err != nil {
+		if _, err := s.Node.Must(ctx,
+			s.guestCtl()+" resize shop/"+pod+"/"+p.Spec.Containers[0].Name+" --cpu 100m --raw --at-once"); err != nil {
 			return err
 		}
 	}
@@ -106,7 +116,8 @@ func (s *stage) makeRoom(ctx context.Context, but string) error {
 // at all hours but those around now.
 func quietNow(instance string, now time.Time) ([]byte, error) {
 	const quiet = 4 // hours of each day, the first of them the present one
-	book, used := profile.NewBook(), time.Duration(0)
+	book := profile.NewBook()
+	used := time.Duration(0)
 	for at := now.Add(-(profile.Hours + 2) * time.Hour); at.Before(now); at = at.Add(time.Minute) {
 		if (at.UTC().Hour()-now.UTC().Hour()+24)%24 >= quiet {
 			used += time.Minute

@@ -48,18 +48,23 @@ spec:
 // readmitFullNode has the agent grow a pod by more than its node has left, and restarts the kubelet twice. The first
 // restart puts the runtime's values in the pod's status. The second admits all pods by that status, the youngest last.
 func (s *stage) readmitFullNode(ctx context.Context) error {
-	const requested, unrequested = 100, 20
+	const (
+		requested   = 100
+		unrequested = 20
+	)
 	if err := s.Apply(ctx, []byte(bypassedStore)); err != nil {
 		return err
 	}
 	if err := errors.Join(s.PodReady(ctx, cluster.Namespace, "store-0"), s.fillNode(ctx, unrequested)); err != nil {
 		return err
 	}
+
 	for _, state := range []string{"--for=jsonpath={.status.ready}=1", "--for=condition=" + v1alpha1.PolicyApplied} {
 		if _, err := s.Kubectl(ctx, "wait", "-n", cluster.Namespace, "databasepolicy/store", state, timeoutFlag()); err != nil {
 			return err
 		}
 	}
+
 	before, err := s.runningContainers(ctx)
 	if err != nil {
 		return err
@@ -67,6 +72,7 @@ func (s *stage) readmitFullNode(ctx context.Context) error {
 	if err := s.Apply(ctx, []byte(grownStore)); err != nil {
 		return err
 	}
+
 	r, err := s.resized(ctx, "store-grown")
 	if err != nil {
 		return err
@@ -74,15 +80,18 @@ func (s *stage) readmitFullNode(ctx context.Context) error {
 	if r.Status.Phase != v1alpha1.ResizeDone || r.Status.Targets[0].Method != "agent" {
 		return fmt.Errorf("the agent has not resized the pod: %+v", r.Status)
 	}
+
 	for range 2 {
 		if err := errors.Join(s.restartServices(ctx), s.awaitStore(ctx, 400, 128)); err != nil {
 			return err
 		}
 	}
+
 	after, err := s.runningContainers(ctx)
 	if err != nil {
 		return err
 	}
+
 	ended := 0
 	for pod, container := range before {
 		if after[pod] != container {
@@ -90,10 +99,12 @@ func (s *stage) readmitFullNode(ctx context.Context) error {
 			s.say("pod %s no longer runs its container", pod)
 		}
 	}
+
 	pod, err := s.Pod(ctx, "store-0")
 	if err != nil {
 		return err
 	}
+
 	reported := pod.Status.ContainerStatuses[0].Resources
 	s.say("%d pods; the kubelet reports %v for the container, and %v for the pod", len(before), reported, pod.Status.Resources)
 	s.figures.Equal("pods that ended on a full node after two kubelet restarts", float64(ended), "", 0)

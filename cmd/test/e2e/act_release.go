@@ -80,10 +80,12 @@ func (s *stage) upgradeRelease(ctx context.Context) error {
 	if err := s.asksForPrimary(ctx, "orders-doubled"); err != nil {
 		return err
 	}
+
 	victim, err := s.serverAddress(ctx, "cache-0")
 	if err != nil {
 		return err
 	}
+
 	w, err := s.slowDown(ctx, victim, "resumed", "{policy: cache}", cacheDelay+survivesUpgrade)
 	if err != nil {
 		return err
@@ -95,10 +97,12 @@ func (s *stage) upgradeRelease(ctx context.Context) error {
 	if err := s.approvePrimary(ctx, "orders-doubled"); err != nil {
 		return err
 	}
+
 	r, err := s.resized(ctx, "orders-doubled")
 	if err != nil {
 		return err
 	}
+
 	s.figures.Equal("a resize that the older controller began is complete", truth(r.Status.Phase == v1alpha1.ResizeDone), "", 1)
 	after, err := s.asked(ctx)
 	if err != nil {
@@ -109,10 +113,12 @@ func (s *stage) upgradeRelease(ctx context.Context) error {
 			s.figures.Equal(pod+" was asked to change its size so many times", float64(after[pod]-before[pod]), "", 1)
 		}
 	}
+
 	// Return to the unmodified release, which is what install has to adopt.
 	if err := s.replaceController(ctx, true); err != nil {
 		return err
 	}
+
 	s.figures.Equal("undelayed handshakes while the controllers were replaced", float64(w.fastBefore(time.Now())), "", 0)
 	if err := s.replaceAgent(ctx, victim, w, func() error { return s.adopt(ctx) }); err != nil {
 		return err
@@ -178,6 +184,7 @@ func (s *stage) goBack(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	const name = "taken-back"
 	w, err := s.slowDown(ctx, victim, name, "{policy: orders, pods: [orders-1]}",
 		fmt.Sprintf("fault: {networkDelay: {delay: 300ms}}\n  duration: %v\n  onControlLoss: ContinueUntilDeadline", lasts))
@@ -189,6 +196,7 @@ func (s *stage) goBack(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	packets, err := s.record(ctx, node.PacketHits, counterRose)
 	if err != nil {
 		return err
@@ -200,10 +208,12 @@ func (s *stage) goBack(ctx context.Context) error {
 	if err := s.checkDelayEnds(ctx, name, window, w, packets); err != nil {
 		return err
 	}
+
 	e, err := s.ended(ctx, name)
 	if err != nil {
 		return err
 	}
+
 	s.figures.Equal("the older controller says that it is over", truth(e.Status.Phase == v1alpha1.ExperimentRecovered), "", 1)
 	s.figures.Equal("it did not begin again", truth(e.Status.Targets[0].StartedAt.Time.Equal(window.start)), "", 1)
 	if err := undelayed(ctx, victim); err != nil {
@@ -226,15 +236,18 @@ func (s *stage) olderLeads(ctx context.Context) error {
 	if err := s.Apply(ctx, []byte(larger)); err != nil {
 		return err
 	}
+
 	r, err := s.resized(ctx, "cache-larger")
 	if err != nil {
 		return err
 	}
+
 	s.figures.Equal("a resize of the older controller is complete", truth(r.Status.Phase == v1alpha1.ResizeDone), "", 1)
 	victim, err := s.serverAddress(ctx, "cache-0")
 	if err != nil {
 		return err
 	}
+
 	w, err := s.slowDown(ctx, victim, "by-the-older", "{policy: cache}", cacheDelay+"\n  duration: 15s")
 	if err != nil {
 		return err
@@ -244,7 +257,9 @@ func (s *stage) olderLeads(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.figures.Equal("an experiment of the older controller had its effect, and is over", truth(e.Status.Phase == v1alpha1.ExperimentRecovered), "", 1)
+
+	s.figures.Equal("an experiment of the older controller had its effect, and is over",
+		truth(e.Status.Phase == v1alpha1.ExperimentRecovered), "", 1)
 	return nil
 }
 

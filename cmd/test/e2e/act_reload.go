@@ -35,6 +35,7 @@ func (s *stage) keepSize(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for _, event := range []struct {
 		name string
 		do   func(context.Context) error
@@ -47,6 +48,7 @@ func (s *stage) keepSize(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", event.name, err)
 		}
 	}
+
 	_, err = s.Redis(ctx, "cache-0", "del", "ballast")
 	return err
 }
@@ -56,6 +58,7 @@ func (s *stage) growCache(ctx context.Context) ([]string, error) {
 	if err := s.Apply(ctx, []byte(grownCache)); err != nil {
 		return nil, err
 	}
+
 	r, err := s.resized(ctx, "cache-grown")
 	if err != nil {
 		return nil, err
@@ -79,6 +82,7 @@ func (s *stage) checkGrown(ctx context.Context, event string, placed []string) e
 	if err != nil {
 		return err
 	}
+
 	grown := true
 	for _, cgroup := range slices.Compact([]string{podSlice(p), s.containerScope(p), s.containerCgroup(p)}) {
 		limits, err := s.readCgroup(ctx, cgroup, "cpu.max", "memory.max")
@@ -90,11 +94,13 @@ func (s *stage) checkGrown(ctx context.Context, event string, placed []string) e
 			s.say("after %s, %s has the limits %q", event, cgroup, limits)
 		}
 	}
+
 	now, err1 := s.control(ctx, "cache-0", places...)
 	held, err2 := s.Redis(ctx, "cache-0", "strlen", "ballast")
 	if last := p.Status.ContainerStatuses[0].LastTerminationState.Terminated; last != nil {
 		s.say("after %s, the previous container of cache-0 had ended at %v: %s", event, last.FinishedAt, last.Reason)
 	}
+
 	s.figures.Equal("a grown pod keeps its size after "+event, truth(grown), "", 1)
 	s.figures.Equal("a pod keeps its NUMA node after "+event, truth(slices.Equal(now, placed)), "", 1)
 	s.figures.Equal("Redis keeps its data after "+event, truth(held == strconv.Itoa(cacheInUse)), "", 1)
@@ -109,28 +115,36 @@ func (s *stage) reload(ctx context.Context) error {
 
 // reloadDuringFault checks that a fault on a file that systemd writes either survives or reports its end.
 func (s *stage) reloadDuringFault(ctx context.Context) error {
-	const name, pod = "throttled", "orders-2"
+	const (
+		name = "throttled"
+		pod  = "orders-2"
+	)
 	before, err := s.control(ctx, pod, "cpu.max")
 	if err != nil {
 		return err
 	}
+
 	manifest := experimentText(name, cluster.Namespace, "{policy: orders, pods: ["+pod+"]}",
 		"fault: {cpuThrottle: {cpu: 100m}}\n  duration: 10m")
 	if err := errors.Join(s.begin(ctx, name, manifest), s.reload(ctx)); err != nil {
 		return err
 	}
+
 	now, err := s.control(ctx, pod, "cpu.max")
 	if err != nil {
 		return err
 	}
+
 	end := s.abort
 	if slices.Equal(now, before) {
 		end = s.ended // by itself, long before its deadline
 	}
+
 	e, err := end(ctx, name)
 	if err != nil {
 		return err
 	}
+
 	s.say("after the reload %s had the quota %q; the experiment is %s: %s", pod, now[0], e.Status.Phase, e.Status.Targets[0].Message)
 	after, err := s.control(ctx, pod, "cpu.max")
 	s.figures.Equal("the quota is restored after a fault that met a reload", truth(slices.Equal(after, before)), "", 1)
@@ -148,6 +162,7 @@ func (s *stage) restartServices(ctx context.Context) error {
 	if err := s.Eventually(ctx, "the new kubelet to synchronize every pod", s.podsSynchronized); err != nil {
 		return err
 	}
+
 	if err := s.podsStayReady(ctx); err != nil {
 		return err
 	}
@@ -167,6 +182,7 @@ func (s *stage) podsStayReady(ctx context.Context) error {
 		if err := s.Client.List(ctx, &pods); err != nil {
 			return err
 		}
+
 		for _, p := range pods.Items {
 			if p.Status.Phase == corev1.PodRunning && !slices.ContainsFunc(p.Status.Conditions, ready) {
 				since = time.Now()
@@ -196,10 +212,13 @@ func (s *stage) podsSynchronized(ctx context.Context) error {
 	if err := errors.Join(err, s.Client.List(ctx, &pods)); err != nil {
 		return err
 	}
-	syncs, counter := 0, podSyncs
+
+	syncs := 0
+	counter := podSyncs
 	if s.Profile.Docker {
 		counter = podSyncStarts
 	}
+
 	for _, match := range counter.FindAllSubmatch(metrics, -1) {
 		n, _ := strconv.Atoi(string(match[1]))
 		syncs += n

@@ -38,6 +38,7 @@ func (s *stage) resize(ctx context.Context) error {
 		}
 		before[pod] = n
 	}
+
 	load, err := s.loadOrders(ctx)
 	if err != nil {
 		return err
@@ -48,18 +49,22 @@ func (s *stage) resize(ctx context.Context) error {
 	if err := s.approvePrimary(ctx, "orders-doubled"); err != nil {
 		return err
 	}
+
 	r, err := s.resized(ctx, "orders-doubled")
 	if err != nil {
 		return err
 	}
+
 	s.say("resize: %s, %s", r.Status.Phase, r.Status.Progress)
 	var order []string
 	for _, t := range r.Status.Targets {
 		s.say("%s (%s): %s by %s in %.1f s: %s", t.Pod, t.Role, t.State, t.Method, t.FinishedAt.Sub(t.StartedAt.Time).Seconds(), t.Message)
 		order = append(order, t.Pod)
 	}
+
 	s.figures.Equal("resize is complete", truth(r.Status.Phase == v1alpha1.ResizeDone), "", 1)
-	s.figures.Equal("replicas were resized before the primary", truth(slices.Equal(order, []string{"orders-1", "orders-2", "orders-0"})), "", 1)
+	s.figures.Equal("replicas were resized before the primary",
+		truth(slices.Equal(order, []string{"orders-1", "orders-2", "orders-0"})), "", 1)
 	for _, pod := range ordersPods() {
 		values, err := s.control(ctx, pod, "cpu.max", "memory.max", "cpuset.mems.effective")
 		if err != nil {
@@ -73,10 +78,12 @@ func (s *stage) resize(ctx context.Context) error {
 		}
 		s.figures.Equal(pod+" restarts by the resize", float64(n-before[pod]), "", 0)
 	}
+
 	failed, err := load()
 	if err != nil {
 		return err
 	}
+
 	s.figures.Equal("statements that failed while the cluster was resized", failed, "", 0)
 	if !s.Profile.ResizesPods() {
 		return nil
@@ -100,6 +107,7 @@ func (s *stage) asksForPrimary(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+
 	return s.Eventually(ctx, "resize "+name+" to wait for its primary", func(ctx context.Context) error {
 		r := &v1alpha1.InstanceResize{}
 		if err := c.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: name}, r); err != nil {
@@ -120,6 +128,7 @@ func (s *stage) resized(ctx context.Context, name string) (*v1alpha1.InstanceRes
 	if err != nil {
 		return nil, err
 	}
+
 	r := &v1alpha1.InstanceResize{}
 	return r, s.Eventually(ctx, "resize "+name+" to be over", func(ctx context.Context) error {
 		if err := c.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: name}, r); err != nil {
@@ -153,6 +162,7 @@ func (s *stage) loadOrders(ctx context.Context) (func() (float64, error), error)
 		if err != nil {
 			return nil, err
 		}
+
 		args := append(one.args, "-c", "2", "-R", "10", "-T", "3", "-h", strings.TrimSuffix(address, ":5432"), "-U", "postgres", "postgres")
 		go func() {
 			var r result
@@ -167,9 +177,11 @@ func (s *stage) loadOrders(ctx context.Context) (func() (float64, error), error)
 			results <- r
 		}()
 	}
+
 	return func() (float64, error) {
 		over.Store(true)
-		a, b := <-results, <-results
+		a := <-results
+		b := <-results
 		return a.failed + b.failed, errors.Join(a.err, b.err)
 	}, nil
 }
@@ -194,14 +206,17 @@ func (s *stage) compareWriters(ctx context.Context) error {
 	if err := s.bringCtl(ctx); err != nil {
 		return err
 	}
+
 	p, err := s.Pod(ctx, "ledger-0")
 	if err != nil {
 		return err
 	}
+
 	var files []string
 	for _, cgroup := range []string{s.containerScope(p), podSlice(p)} {
 		files = slices.Concat(files, s.cgroupFiles(cgroup, "cpu.max"), s.cgroupFiles(cgroup, "memory.max"))
 	}
+
 	kubelet, err := s.timeWrites(ctx, files, func() error {
 		_, err := s.Kubectl(ctx, "patch", "pod", "ledger-0", "-n", cluster.Namespace, "--subresource", "resize", "-p",
 			`{"spec":{"containers":[{"name":"mariadb","resources":{"limits":{"cpu":"600m","memory":"320Mi"}}}]}}`)
@@ -210,6 +225,7 @@ func (s *stage) compareWriters(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("by the kubelet: %w", err)
 	}
+
 	s.figures.Noted("in-place resize by the kubelet, call to last cgroup write", "s", kubelet)
 	agent, err := s.timeWrites(ctx, files, func() error {
 		_, err := s.Node.Must(ctx, s.guestCtl()+" resize shop/ledger-0/mariadb --cpu 700m --memory 352Mi --raw")
@@ -218,6 +234,7 @@ func (s *stage) compareWriters(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("by the agent: %w", err)
 	}
+
 	s.figures.Noted("resize by the agent, call to last cgroup write", "s", agent)
 	return nil
 }
@@ -235,6 +252,7 @@ func (s *stage) timeWrites(ctx context.Context, files []string, call func() erro
 	if _, err := s.Node.Must(ctx, "rm -f "+ready); err != nil {
 		return 0, err
 	}
+
 	done := make(chan observation, 1)
 	go func() {
 		all, err := s.observe(ctx, 4*time.Minute, ready, files...)
@@ -246,15 +264,18 @@ func (s *stage) timeWrites(ctx context.Context, files []string, call func() erro
 	}); err != nil {
 		return 0, errors.Join(err, (<-done).err)
 	}
+
 	begun := time.Now()
 	if err := call(); err != nil {
 		<-done
 		return 0, err
 	}
+
 	o := <-done
 	if o.err != nil {
 		return 0, o.err
 	}
+
 	last := o.all[len(o.all)-1].Time
 	if len(o.all) < 2*len(files) { // each file's first value, and at least one more
 		return 0, fmt.Errorf("only %d of %d files changed: %v", len(o.all)-len(files), len(files), o.all)

@@ -103,6 +103,7 @@ func (s *stage) runtimeKnows(ctx context.Context, id string) (runtimeLimits, err
 	if err == nil {
 		err = json.Unmarshal([]byte(out), &container)
 	}
+
 	if err != nil {
 		return runtimeLimits{}, fmt.Errorf("ask containerd for a container: %w", err)
 	}
@@ -121,6 +122,7 @@ func (s *stage) limitsAre(ctx context.Context, what, cpu, memory string) error {
 	if err != nil {
 		s.say("%v", err)
 	}
+
 	s.figures.Equal(what, truth(err == nil), "", 1)
 	return ctx.Err()
 }

@@ -24,9 +24,11 @@ func (s *stage) skewClock(ctx context.Context) error {
 		return truth(now.After(before.Time.Add(-time.Second)) && now.Before(after.Time.Add(time.Second))), err
 	}
 	const name = "clock-ahead"
-	if err := s.begin(ctx, name, experimentText(name, "shop", "{policy: orders, pods: [orders-1]}", "fault: {clockSkew: {accept: Damage, offset: 10m}}\n  duration: 5m")); err != nil {
+	if err := s.begin(ctx, name, experimentText(name, "shop", "{policy: orders, pods: [orders-1]}",
+		"fault: {clockSkew: {accept: Damage, offset: 10m}}\n  duration: 5m")); err != nil {
 		return err
 	}
+
 	target, err1 := skewed("orders-1", 10*time.Minute)
 	other, err2 := skewed("orders-2", 0)
 	err3 := s.abortAndVerify(ctx, name)
@@ -34,6 +36,7 @@ func (s *stage) skewClock(ctx context.Context) error {
 	if err := errors.Join(err1, err2, err3, err4); err != nil {
 		return err
 	}
+
 	s.figures.Equal("the replica's clock is ten minutes ahead", target, "", 1)
 	s.figures.Equal("the other replica's clock is correct", other, "", 1)
 	s.figures.Equal("the replica's clock is correct after the fault", after, "", 1)
@@ -53,10 +56,12 @@ func (s *stage) keepDown(ctx context.Context) error {
 	if _, err := s.Node.Must(ctx, "kill -9 $(cat "+s.containerFile(before, "cgroup.procs")+")"); err != nil {
 		return err
 	}
+
 	// The hits are the starts that the kubelet has tried.
 	if err := s.awaitHit(ctx, name); err != nil {
 		return err
 	}
+
 	answers := 0
 	for range 10 {
 		if _, err := s.Redis(ctx, "cache-0", "PING"); err == nil {
@@ -64,10 +69,12 @@ func (s *stage) keepDown(ctx context.Context) error {
 		}
 		time.Sleep(time.Second)
 	}
+
 	s.figures.Equal("answers of a server that was killed while nothing can be started", float64(answers), "", 0)
 	if err := s.abortAndVerify(ctx, name); err != nil {
 		return err
 	}
+
 	_, err = s.nextContainer(ctx, before)
 	return err
 }

@@ -81,7 +81,8 @@ func (s *stage) shrink(ctx context.Context) error {
 	}
 	t := r.Status.Targets[0]
 	s.say("%s: %s by %s: %s", t.Pod, t.State, t.Method, t.Message)
-	s.figures.Equal("the kubelet took half its memory from ledger-0", truth(r.Status.Phase == v1alpha1.ResizeDone && t.Method == "kubelet"), "", 1)
+	s.figures.Equal("the kubelet took half its memory from ledger-0",
+		truth(r.Status.Phase == v1alpha1.ResizeDone && t.Method == "kubelet"), "", 1)
 	smaller, err := s.bufferPool(ctx)
 	if err != nil {
 		return err
@@ -105,7 +106,8 @@ func (s *stage) shrink(ctx context.Context) error {
 
 // letIn gives the agent an account on ledger's server, and waits until it was let in.
 func (s *stage) letIn(ctx context.Context) error {
-	if _, err := s.MariaDB(ctx, "ledger-0", "CREATE USER mooring@localhost IDENTIFIED BY 'only-here'; GRANT SUPER, REPLICA MONITOR ON *.* TO mooring@localhost"); err != nil {
+	if _, err := s.MariaDB(ctx, "ledger-0",
+		"CREATE USER mooring@localhost IDENTIFIED BY 'only-here'; GRANT SUPER, REPLICA MONITOR ON *.* TO mooring@localhost"); err != nil {
 		return err
 	}
 	if err := s.Apply(ctx, []byte(ledgerLogin)); err != nil {
@@ -114,6 +116,7 @@ func (s *stage) letIn(ctx context.Context) error {
 	if err := s.patchPolicy(ctx, "ledger", `{"spec":{"probe":{"secretRef":{"name":"ledger-probe"}}}}`); err != nil {
 		return err
 	}
+
 	up := regexp.MustCompile(`(?m)^db_up\{.*pod="ledger-0".*\} 1$`)
 	return s.Eventually(ctx, "the agent to be let in", func(ctx context.Context) error {
 		text, err := agentMetrics(ctx)
@@ -144,18 +147,22 @@ func (s *stage) fillCache(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	if _, err := s.Kubectl(ctx, "exec", "-n", cluster.Namespace, "ledger-0", "--",
 		"dd", "if=/dev/zero", "of=/var/lib/mysql/large", "bs=1M", "count=300", "conv=fsync"); err != nil {
 		return err
 	}
+
 	values, err := s.control(ctx, "ledger-0", "memory.current")
 	if err != nil {
 		return err
 	}
+
 	charged, err := strconv.ParseFloat(values[0], 64)
 	if err != nil {
 		return fmt.Errorf("read memory.current: %w", err)
 	}
+
 	s.figures.AtLeast("charged to ledger-0 with its page cache, of which it is to keep 256", charged/(1<<20), "MiB", halved>>20)
 	return nil
 }

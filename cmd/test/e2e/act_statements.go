@@ -89,6 +89,7 @@ func (s *stage) scrapedMarker(ctx context.Context, pod string, mark func() error
 	if err := mark(); err != nil {
 		return fmt.Errorf("mark: %w", err)
 	}
+
 	return s.Eventually(ctx, "Prometheus to have the statements of "+pod, func(ctx context.Context) error {
 		now, err := s.counted(ctx, pod, "delete")
 		if err == nil && now <= before {
@@ -124,6 +125,7 @@ func (s *stage) compareStatements(ctx context.Context) error {
 	if err := s.scraped(); err != nil {
 		return err
 	}
+
 	mariadb := make(chan comparison, 1)
 	go func() {
 		own, ours, err := s.compareMariaDB(ctx)
@@ -134,6 +136,7 @@ func (s *stage) compareStatements(ctx context.Context) error {
 	if err := errors.Join(err, m.err); err != nil {
 		return err
 	}
+
 	// The reset is counted by neither alone: it clears itself away, and /metrics
 	// has it; the reading of the sum is in /metrics only, for it counts itself at its end.
 	s.say("pgbench: pg_stat_statements counted %v, Prometheus has %v (1 more is our own reading)", own, ours)
@@ -160,10 +163,12 @@ func (s *stage) comparePostgreSQL(ctx context.Context) (own, ours float64, err e
 	if err != nil {
 		return 0, 0, err
 	}
+
 	host := strings.TrimSuffix(address, ":5432")
 	if _, err := s.PostgreSQL(ctx, "orders-0", pgbenchTables); err != nil {
 		return 0, 0, fmt.Errorf("fill orders: %w", err)
 	}
+
 	mark := func() error {
 		_, err := s.PostgreSQL(ctx, "orders-0", "DELETE FROM pgbench_history WHERE false")
 		return err
@@ -171,6 +176,7 @@ func (s *stage) comparePostgreSQL(ctx context.Context) (own, ours float64, err e
 	if err := s.reached(ctx, "orders-0", mark); err != nil {
 		return 0, 0, err
 	}
+
 	const operations = "select|insert|update"
 	before, err := s.counted(ctx, "orders-0", operations)
 	if err != nil {
@@ -179,9 +185,11 @@ func (s *stage) comparePostgreSQL(ctx context.Context) (own, ours float64, err e
 	if _, err := s.PostgreSQL(ctx, "orders-0", "SELECT pg_stat_statements_reset()"); err != nil {
 		return 0, 0, err
 	}
-	if out, err := s.Output(ctx, "pgbench", "-h", host, "-U", "postgres", "-n", "-M", "extended", "-c", "2", "-t", "50", "postgres"); err != nil {
+	if out, err := s.Output(ctx, "pgbench", "-h", host, "-U", "postgres", "-n", "-M", "extended", "-c", "2", "-t", "50",
+		"postgres"); err != nil {
 		return 0, 0, fmt.Errorf("load orders: %w: %s", err, out)
 	}
+
 	text, err := s.PostgreSQL(ctx, "orders-0", "SELECT sum(calls) FROM pg_stat_statements WHERE query ~* '^(select|insert|update)'")
 	if err != nil {
 		return 0, 0, err
@@ -189,10 +197,12 @@ func (s *stage) comparePostgreSQL(ctx context.Context) (own, ours float64, err e
 	if err := s.reached(ctx, "orders-0", mark); err != nil {
 		return 0, 0, err
 	}
+
 	after, err := s.counted(ctx, "orders-0", operations)
 	if err != nil {
 		return 0, 0, err
 	}
+
 	own, err = strconv.ParseFloat(text, 64)
 	if err != nil {
 		return 0, 0, fmt.Errorf("read PostgreSQL's count %q: %w", text, err)

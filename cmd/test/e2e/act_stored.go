@@ -67,6 +67,7 @@ func (d *storedData) create(ctx context.Context) error {
 			return err
 		}
 	}
+
 	for _, item := range items {
 		value, err := d.await(ctx, item)
 		if err != nil {
@@ -121,6 +122,7 @@ func (d *storedData) verify(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for _, before := range d.values {
 		after, err := d.await(ctx, before.item)
 		if err != nil {

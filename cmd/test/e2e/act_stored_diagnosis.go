@@ -33,17 +33,21 @@ func (d *storedData) printFinding(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	var reply query.Reply
 	if err := json.NewDecoder(strings.NewReader(out)).Decode(&reply); err != nil {
 		return "", fmt.Errorf("decode the incidents: %w:\n%s", err, out)
 	}
+
 	var text strings.Builder
 	for _, instance := range reply.Instances {
 		for _, incident := range instance.Diagnosis.Value.GetIncidents().GetItems() {
-			chain, finding := incident.GetBlocking().GetChain(), incident.GetFinding()
+			chain := incident.GetBlocking().GetChain()
+			finding := incident.GetFinding()
 			if len(chain) == 0 {
 				continue
 			}
+
 			cause := finding.GetCause()
 			fmt.Fprintf(&text, "%s: %s holds %s; advice:", chain[0].GetSession().GetApplication(), cause.GetHolder(), cause.GetResource())
 			for _, step := range finding.GetAdvice() {
@@ -87,6 +91,7 @@ func (d *storedData) createMemberIncident(ctx context.Context) error {
 	if err := d.Apply(ctx, []byte(failingMember)); err != nil {
 		return err
 	}
+
 	up := storedItem{
 		"the new member", printedBy(`get databasepolicy cache -o jsonpath={.status.instances[?(@.pod=="cache-1")].state}`), "^(up)$",
 	}
@@ -96,6 +101,7 @@ func (d *storedData) createMemberIncident(ctx context.Context) error {
 	if _, err := d.Redis(ctx, "cache-1", "shutdown", "nosave"); err != nil {
 		return err
 	}
+
 	ongoing := storedMemberIncident
 	ongoing.pattern = "^(member-down) "
 	if _, err := d.await(ctx, ongoing); err != nil {

@@ -78,6 +78,7 @@ func (s *stage) awaitRestored(ctx context.Context, kept ...string) int {
 	if err != nil {
 		s.say("%v", err)
 	}
+
 	for _, l := range left {
 		s.say("  %s", l)
 	}
@@ -92,6 +93,7 @@ func difference(before, now []string) []string {
 			out = append(out, "- "+l)
 		}
 	}
+
 	for _, l := range now {
 		if !slices.Contains(before, l) {
 			out = append(out, "+ "+l)

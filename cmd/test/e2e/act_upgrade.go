@@ -21,7 +21,9 @@ func (s *stage) upgrade(ctx context.Context) error {
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
-	h, err := s.slowDown(ctx, victim, "resumed", "{policy: orders, pods: [orders-2]}", "fault: {networkDelay: {delay: 300ms}}"+survivesUpgrade)
+
+	h, err := s.slowDown(ctx, victim, "resumed", "{policy: orders, pods: [orders-2]}",
+		"fault: {networkDelay: {delay: 300ms}}"+survivesUpgrade)
 	if err != nil {
 		return err
 	}
@@ -29,6 +31,7 @@ func (s *stage) upgrade(ctx context.Context) error {
 	if err := undelayed(ctx, neighbour); err != nil {
 		return fmt.Errorf("the other replica: %w", err)
 	}
+
 	s.figures.Equal("only the target is delayed", truth(requireDelayed(victim) == nil), "", 1)
 	return s.replaceAgent(ctx, victim, h, func() error {
 		if _, err := s.Kubectl(ctx, "rollout", "restart", "daemonset/mooring-agent", "-n", system); err != nil {
@@ -57,7 +60,8 @@ func (s *stage) replaceAgent(ctx context.Context, victim string, h *handshakes, 
 	if err != nil {
 		return err
 	}
-	first, begun := e.Status.Targets[0].FaultUID, time.Now()
+	first := e.Status.Targets[0].FaultUID
+	begun := time.Now()
 	if err := replace(); err != nil {
 		return err
 	}
@@ -85,7 +89,8 @@ func (s *stage) replaceAgent(ctx context.Context, victim string, h *handshakes, 
 		return err
 	}
 
-	s.figures.Equal("an experiment that was resumed after an upgrade is aborted", truth(e.Status.Phase == v1alpha1.ExperimentAborted), "", 1)
+	s.figures.Equal("an experiment that was resumed after an upgrade is aborted",
+		truth(e.Status.Phase == v1alpha1.ExperimentAborted), "", 1)
 	if err := undelayed(ctx, victim); err != nil {
 		return fmt.Errorf("after the abort: %w", err)
 	}

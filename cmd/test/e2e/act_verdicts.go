@@ -63,8 +63,12 @@ func verdictCases() []verdictCase {
 		{name: "lossy-cache", what: "packet loss on the client's server", target: "{policy: cache}",
 			fault: "{networkLoss: {percent: 30, direction: Both}}", duration: "30s", want: v1alpha1.ImpactAffected, background: true},
 		// The duration includes the start of the fault, which can take a busy emulated node several seconds.
-		{name: "slow-query", what: "a statement fault on the client's server", target: primary,
-			fault: "{statementDelay: {statement: select count(*) from pg_am, delay: 100ms}}", duration: "20s", want: v1alpha1.ImpactAffected},
+		{name: "slow-query",
+			what:     "a statement fault on the client's server",
+			target:   primary,
+			fault:    "{statementDelay: {statement: select count(*) from pg_am, delay: 100ms}}",
+			duration: "20s",
+			want:     v1alpha1.ImpactAffected},
 		// A long delay separates its possible effect on the primary from the noise of an emulated node.
 		{name: "slow-unused-replica", what: "a delay on an unused asynchronous replica", target: "{policy: orders, pods: [orders-2]}",
 			fault: "{networkDelay: {delay: 5s}}", duration: "25s", want: v1alpha1.ImpactUnaffected},
@@ -82,21 +86,26 @@ func (s *stage) checkVerdicts(ctx context.Context) error {
 	if err := s.awaitBaseline(ctx); err != nil {
 		return err
 	}
+
 	for _, c := range verdictCases() {
 		if err := s.runVerdictCase(ctx, c); err != nil {
 			return fmt.Errorf("%s: %w", c.name, err)
 		}
 	}
+
 	for _, c := range verdictCases() {
 		v, err := s.awaitVerdict(ctx, c.name)
 		if err != nil {
 			return err
 		}
+
 		s.say("%s: %s: %s", c.name, v.Outcome, v.Message)
-		s.figures.Equal(fmt.Sprintf("verdict for %s: clients are %s", c.what, strings.ToLower(string(c.want))), truth(v.Clients == c.want), "", 1)
+		s.figures.Equal(fmt.Sprintf("verdict for %s: clients are %s", c.what, strings.ToLower(string(c.want))),
+			truth(v.Clients == c.want), "", 1)
 		if c.want == v1alpha1.ImpactAffected {
 			s.figures.Equal("verdict for "+c.what+" is not Undisturbed", truth(v.Outcome != v1alpha1.OutcomeUndisturbed), "", 1)
 		}
+
 		for _, format := range []string{"html", "json"} {
 			text, err := s.program(ctx, s.ctl(), "chaos", "report", c.name, "-n", cluster.Namespace, "-o", format)
 			if err := errors.Join(err, s.keep(c.name+"."+format, []byte(text))); err != nil {
@@ -113,16 +122,19 @@ func (s *stage) awaitBaseline(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var earlier v1alpha1.ChaosExperimentList
 	if err := c.List(ctx, &earlier); err != nil {
 		return err
 	}
+
 	var rest time.Duration
 	for _, e := range earlier.Items {
 		if e.Status.EndedAt != nil {
 			rest = max(rest, time.Until(e.Status.EndedAt.Add(report.BackWithin)))
 		}
 	}
+
 	time.Sleep(rest + verdictBaseline)
 	return nil
 }
@@ -134,10 +146,12 @@ func (s *stage) startVerdictClient(ctx context.Context) ([]byte, error) {
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
 	}
+
 	manifest := fmt.Appendf(nil, verdictClient, cache.Status.PodIP, primary.Status.PodIP)
 	if err := s.Apply(ctx, manifest); err != nil {
 		return nil, err
 	}
+
 	return manifest, s.Eventually(ctx, "the client to connect", func(ctx context.Context) error {
 		n, err := s.PostgreSQL(ctx, "orders-0", "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'pgbench'")
 		if err == nil && n != "4" {
@@ -152,6 +166,7 @@ func (s *stage) runVerdictCase(ctx context.Context, c verdictCase) error {
 	if err := s.Apply(ctx, fmt.Appendf(nil, verdictExperiment, c.name, c.target, c.fault, c.duration)); err != nil {
 		return err
 	}
+
 	err := s.Eventually(ctx, "experiment "+c.name+" to start", func(ctx context.Context) error {
 		e, err := s.experiment(ctx, c.name)
 		if err == nil && e.Status.StartedAt == nil && !over(e.Status.Phase) {
@@ -162,12 +177,14 @@ func (s *stage) runVerdictCase(ctx context.Context, c verdictCase) error {
 	if err != nil || c.background {
 		return err
 	}
+
 	if c.want == v1alpha1.ImpactUnaffected {
 		// An idle replica may receive no packet, and a fault without hits is inconclusive.
 		if _, err := s.PostgreSQL(ctx, "orders-0", "SELECT txid_current()"); err != nil {
 			return err
 		}
 	}
+
 	e, err := s.ended(ctx, c.name)
 	if err == nil && e.Status.Phase != v1alpha1.ExperimentRecovered {
 		err = fmt.Errorf("the experiment is %s: %v", e.Status.Phase, e.Status.Conditions)

@@ -46,9 +46,11 @@ func (s *stage) judge(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	if err := s.fill(ctx); err != nil {
 		return err
 	}
+
 	grow := "apiVersion: mooring.dev/v1alpha1\nkind: InstanceResize\nmetadata: {name: x, namespace: shop}\nspec: {target: {policy: orders, pods: [orders-1]}, resources: {memory: 512Mi}%s}\n"
 	for _, x := range []struct{ name, text, says string }{
 		{"too much of a cluster", experimentText("x", "shop", "{policy: orders, role: replica, count: 2}", freezeRest), "TooManyAffected"},
@@ -65,6 +67,7 @@ func (s *stage) judge(ctx context.Context) error {
 		}
 		s.figures.Equal("judged at once: "+x.name, truth(ok), "", 1)
 	}
+
 	for _, args := range [][]string{{"delete", "nodepool", "full"}, {"delete", "validatingwebhookconfiguration", webhookName}} {
 		if _, err := s.Kubectl(ctx, args...); err != nil {
 			return err
@@ -87,6 +90,7 @@ func (s *stage) usersRecorded(ctx context.Context) error {
 	if _, err := s.Kubectl(ctx, "delete", "chaosschedule", "idle", "-n", cluster.Namespace, "--wait=false"); err != nil {
 		return err
 	}
+
 	out, err := s.Kubectl(ctx, "get", "events", "-n", cluster.Namespace, "-o", "jsonpath={.items[*].message}",
 		"--field-selector", "involvedObject.name=idle,reason=Deleted")
 	if err == nil && strings.Count(out, "by ") == strings.Count(out, "by unknown user") {
@@ -109,10 +113,12 @@ func (s *stage) fill(ctx context.Context) error {
 	if err := s.Apply(ctx, []byte(fullPool)); err != nil {
 		return err
 	}
+
 	c, err := s.mooring()
 	if err != nil {
 		return err
 	}
+
 	var p v1alpha1.NodePool
 	err = s.Eventually(ctx, "the node to go by its pool", func(ctx context.Context) error {
 		if err := c.Get(ctx, types.NamespacedName{Name: "full"}, &p); err != nil {
@@ -123,7 +129,9 @@ func (s *stage) fill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.say("pool: %d node, of which %d above the red line; %s", p.Status.Nodes, p.Status.Levels.Red, condition(p.Status.Conditions, v1alpha1.PoolSeparated).Message)
+
+	s.say("pool: %d node, of which %d above the red line; %s", p.Status.Nodes, p.Status.Levels.Red,
+		condition(p.Status.Conditions, v1alpha1.PoolSeparated).Message)
 	s.figures.Equal("the node is above the red line of its pool", float64(p.Status.Levels.Red), "", 1)
 	strangers := condition(p.Status.Conditions, v1alpha1.PoolSeparated).Message
 	s.figures.Equal("the pool names whom it does not admit", truth(strings.Contains(strangers, cluster.Namespace+"/ledger-0")), "", 1)

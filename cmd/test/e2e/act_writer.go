@@ -18,6 +18,7 @@ func (s *stage) bypassKubelet(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	const settings = `{"spec":{"resize":{"allowAgent":true,"operatorReaction":"Restart"}}}`
 	_, err = s.Kubectl(ctx, "patch", "databasepolicy/cache", "-n", cluster.Namespace, "--type=merge", "-p", settings)
 	if err != nil {
@@ -26,10 +27,12 @@ func (s *stage) bypassKubelet(ctx context.Context) error {
 	if err := s.applied(ctx); err != nil {
 		return err
 	}
+
 	placed, err := s.growCache(ctx)
 	if err != nil {
 		return err
 	}
+
 	for _, event := range []struct {
 		name string
 		do   func(context.Context) error
@@ -42,10 +45,12 @@ func (s *stage) bypassKubelet(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", event.name, err)
 		}
 	}
+
 	after, err := s.Pod(ctx, "cache-0")
 	if err != nil {
 		return err
 	}
+
 	s.say("the kubelet reports the resources %v", after.Status.ContainerStatuses[0].Resources)
 	unchanged := before.UID == after.UID && equality.Semantic.DeepEqual(before.Spec, after.Spec)
 	s.figures.Equal("a resize by the agent leaves the pod's spec unchanged", truth(unchanged), "", 1)
@@ -61,6 +66,7 @@ func (s *stage) restartGrownCache(ctx context.Context) error {
 	if _, err := s.killServer(ctx, "cache-0"); err != nil {
 		return err
 	}
+
 	err = s.Eventually(ctx, "the next container of cache-0 to have its size", func(ctx context.Context) error {
 		has, err := s.control(ctx, "cache-0", "cpu.max", "memory.max")
 		if err == nil && !slices.Equal(has, want) {

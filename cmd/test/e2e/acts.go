@@ -24,6 +24,7 @@ func (s *stage) acts() []act {
 	if s.from != "" {
 		return s.upgradeActs()
 	}
+
 	all := []act{
 		{title: "the databases are Ready and answer", play: s.databasesAnswer},
 		{title: "the state of the node without Mooring is recorded", play: s.recordBaseline},
@@ -34,7 +35,12 @@ func (s *stage) acts() []act {
 		{name: "restart", title: "a container that is started again begins in its place", play: s.restartInPlace},
 		{title: "what cannot be is said before anything is created", play: s.judge},
 		{name: "metrics", title: "Prometheus has the databases' own counts", play: s.compareStatements, needs: []string{"restart"}},
-		{name: "less-memory", title: "the kubelet takes half its memory from a database with a full page cache", play: s.shrink, aside: true},
+		{
+			name:  "less-memory",
+			title: "the kubelet takes half its memory from a database with a full page cache",
+			play:  s.shrink,
+			aside: true,
+		},
 		{name: "cri", title: "an agent that is no plug-in of the runtime keeps places and limits", play: s.tellByCRI, aside: true},
 		{name: "quiet-hours", title: "a database leaves a full NUMA node in a quiet hour", play: s.moveInQuietHour, aside: true},
 		{name: "own-cpus", title: "a database with a processor of its own is left to the kubelet", play: s.leaveOwnCPUs, aside: true},
@@ -58,7 +64,12 @@ func (s *stage) acts() []act {
 		{name: "halt", title: "faults are ended from outside, and by the kill switch", play: s.halt},
 		{name: "writes", title: "the primary's writes fail", play: s.breakPrimary, needs: []string{"metrics", "delay"}},
 		{name: "operator", title: "what an operator sees, and a stranger does not", play: s.operate},
-		{name: "page", title: "the page for people shows the databases to whoever may see them", play: s.lookAtPage, needs: []string{"delay"}},
+		{
+			name:  "page",
+			title: "the page for people shows the databases to whoever may see them",
+			play:  s.lookAtPage,
+			needs: []string{"delay"},
+		},
 		{name: "disk-delay", title: "a logical volume is delayed, and a shared file system is rejected", play: s.delayDisk},
 		{name: "upgrade", title: "the agent is upgraded in the middle of an experiment", play: s.upgrade},
 		{name: "crash", title: "agent and API server are lost in the middle of two faults", play: s.loseEverything},
@@ -81,10 +92,12 @@ func playAll(acts []act, play func(act) error, restore func() error) error {
 			errs = append(errs, fmt.Errorf("%s: not run, because it needs %q", a.title, a.needs[j]))
 			continue
 		}
+
 		err := play(a)
 		if err == nil {
 			continue
 		}
+
 		failed[a.name] = true
 		errs = append(errs, fmt.Errorf("%s: %w", a.title, err))
 		if a.name == "" || i == len(acts)-1 {
@@ -112,6 +125,7 @@ func choose(all []act, list string) ([]act, error) {
 	if list == "" {
 		return slices.DeleteFunc(all, func(a act) bool { return a.aside }), nil
 	}
+
 	wanted := map[string]bool{}
 	for name := range strings.SplitSeq(list, ",") {
 		if name == "" || !slices.ContainsFunc(all, func(a act) bool { return a.name == name }) {
@@ -119,6 +133,7 @@ func choose(all []act, list string) ([]act, error) {
 		}
 		wanted[name] = true
 	}
+
 	for _, a := range slices.Backward(all) {
 		for _, before := range a.needs {
 			wanted[before] = wanted[before] || wanted[a.name]

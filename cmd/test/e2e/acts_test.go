@@ -30,7 +30,8 @@ func TestDependenciesComeFirst(t *testing.T) {
 	all := (&stage{}).acts()
 	for i, a := range all {
 		for _, before := range a.needs {
-			require.True(t, slices.ContainsFunc(all[:i], func(b act) bool { return b.name == before && !b.aside }), "%s needs %s", a.name, before)
+			require.True(t, slices.ContainsFunc(all[:i], func(b act) bool { return b.name == before && !b.aside }), "%s needs %s",
+				a.name, before)
 		}
 	}
 }

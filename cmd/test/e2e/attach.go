@@ -28,6 +28,7 @@ func attach(ctx context.Context, o options) (int, error) {
 	if err != nil {
 		return 1, err
 	}
+
 	if o.command == "env" {
 		for _, variable := range userEnv(dir) {
 			name, value, _ := strings.Cut(variable, "=")
@@ -68,7 +69,9 @@ func attached(ctx context.Context, o options) (int, error) {
 	if len(o.args) < 2 {
 		return 2, errors.New("attached is what the other commands start: see e2e -h")
 	}
-	dir, args := o.args[0], o.args[2:]
+
+	dir := o.args[0]
+	args := o.args[2:]
 	switch o.args[1] {
 	case "kubectl", "shell":
 		cmd := exec.CommandContext(ctx, filepath.Join(cluster.CLIDir(dir), "kubectl"), args...)
@@ -78,7 +81,9 @@ func attached(ctx context.Context, o options) (int, error) {
 			cmd.Dir = workDir(dir)
 		}
 		cmd.Env = append(os.Environ(), userEnv(dir)...)
-		cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+		cmd.Stdin = os.Stdin
+		cmd.Stdout = os.Stdout
+		cmd.Stderr = os.Stderr
 		return status(cmd.Run())
 	case "sh":
 		r, err := node.NewClient(node.Address).Run(ctx, strings.Join(args, " "))

@@ -14,6 +14,7 @@ func (s *stage) whileBlocked(ctx context.Context, check func(holder uint32) erro
 	if err != nil {
 		return err
 	}
+
 	url := "postgres://postgres@" + address + "/postgres?sslmode=disable&application_name="
 	holder, err := pgx.Connect(ctx, url+"settlement")
 	if err != nil {
@@ -33,6 +34,7 @@ func (s *stage) whileBlocked(ctx context.Context, check func(holder uint32) erro
 			return fmt.Errorf("%s: %w", sql, err)
 		}
 	}
+
 	waited := make(chan error, 1)
 	go func() {
 		_, err := waiter.Exec(ctx, "UPDATE balances SET amount = amount - 5 WHERE id = 1")

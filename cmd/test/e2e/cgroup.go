@@ -11,7 +11,8 @@ import (
 
 // podSlice returns the cgroup of a pod under the systemd driver, relative to the root of the hierarchy.
 func podSlice(p *corev1.Pod) string {
-	dir, prefix := "kubepods.slice", "kubepods"
+	dir := "kubepods.slice"
+	prefix := "kubepods"
 	if p.Status.QOSClass != corev1.PodQOSGuaranteed {
 		prefix += "-" + strings.ToLower(string(p.Status.QOSClass))
 		dir = path.Join(dir, prefix+".slice")

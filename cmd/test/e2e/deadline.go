@@ -60,7 +60,8 @@ func (s *stage) samplesAfter(ctx context.Context, r *recording, t time.Time, n i
 	err := s.Eventually(ctx, "samples from the node", func(context.Context) error {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		samples, broken = r.samples, r.err
+		samples = r.samples
+		broken = r.err
 		if broken == nil && (len(samples) < n || !samples[len(samples)-n].Before.After(t)) {
 			return fmt.Errorf("only %d samples so far", len(samples))
 		}
@@ -107,6 +108,7 @@ func (s *stage) window(ctx context.Context, name string) (faultWindow, error) {
 	if err != nil {
 		return faultWindow{}, err
 	}
+
 	w := faultWindow{ahead: clock.Ahead, uncertainty: clock.Error}
 	err = s.Eventually(ctx, "experiment "+name+" to start", func(ctx context.Context) error {
 		e, err := s.experiment(ctx, name)
@@ -117,7 +119,8 @@ func (s *stage) window(ctx context.Context, name string) (faultWindow, error) {
 		if len(t) != 1 || t[0].StartedAt == nil || t[0].Deadline == nil {
 			return fmt.Errorf("it is %q: %v", e.Status.Phase, e.Status.Conditions)
 		}
-		w.start, w.deadline = t[0].StartedAt.Time, t[0].Deadline.Time
+		w.start = t[0].StartedAt.Time
+		w.deadline = t[0].Deadline.Time
 		return nil
 	})
 	return w, err

@@ -26,7 +26,8 @@ func TestOverrun(t *testing.T) {
 	require.Equal(t, 3*node.SampleInterval, overrun(counter(regular, []int{1, 2, 2, 2, 3}), deadline, counterRose))
 
 	stalled := counter([]int{-40, 9000, 9050, 9100}, []int{0, 0, 0, 0})
-	stalled[0].Value, stalled[1].Value = "populated 1\nfrozen 1\n", "populated 1\nfrozen 1\n"
+	stalled[0].Value = "populated 1\nfrozen 1\n"
+	stalled[1].Value = "populated 1\nfrozen 1\n"
 	require.Equal(t, node.SampleInterval, overrun(stalled, deadline, isFrozen), "a stall of the whole node is not counted")
 }
 

@@ -23,10 +23,12 @@ func (s *stage) refusedByController(ctx context.Context, name, text, reason stri
 	if err := s.Apply(ctx, []byte(text)); err != nil {
 		return err
 	}
+
 	e, err := s.ended(ctx, name)
 	if err != nil {
 		return err
 	}
+
 	c := condition(e.Status.Conditions, v1alpha1.TargetsResolved)
 	s.say("%s: %s: %s: %s", name, e.Status.Phase, c.Reason, c.Message)
 	ok := e.Status.Phase == v1alpha1.ExperimentRefused && c.Status == metav1.ConditionFalse && c.Reason == reason
@@ -40,10 +42,12 @@ func (s *stage) abortExperiments(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var list v1alpha1.ChaosExperimentList
 	if err := c.List(ctx, &list); err != nil && !meta.IsNoMatchError(err) {
 		return err
 	}
+
 	for _, e := range list.Items {
 		if over(e.Status.Phase) {
 			continue

@@ -36,6 +36,7 @@ func (s *stage) runFailover(ctx, running context.Context, o options) error {
 		}
 		err = errors.Join(err, s.wait(ctx, running, filepath.Base(s.Dir)))
 	}
+
 	if err != nil {
 		return errors.Join(context.Cause(running), err)
 	}

@@ -59,6 +59,7 @@ func run() int {
 		fmt.Fprintln(os.Stderr, "e2e:", err)
 		return 2
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	code, err := dispatch(ctx, o)
@@ -77,13 +78,15 @@ func parse(arguments []string, w io.Writer) (options, error) {
 		fmt.Fprint(w, usage)
 		f.PrintDefaults()
 	}
-	profile := f.String("profile", node.Profiles()[0].Name, "kind of node: current, middle, legacy or docker; failover runs the failover drills on two nodes")
+	profile := f.String("profile", node.Profiles()[0].Name,
+		"kind of node: current, middle, legacy or docker; failover runs the failover drills on two nodes")
 	kernel := f.String("kernel", "", "absolute path of a kernel folder to boot instead of the profile's kernel")
 	f.IntVar(&o.cpus, "cpus", 2, "processors of the guest, half of them on each of its two NUMA nodes")
 	f.StringVar(&o.memory, "memory", "3G", "memory of the guest, in M or G")
 	f.DurationVar(&o.limit, "timeout", 0, "time limit; 0 is 2 hours for run and 24 hours for up")
 	f.DurationVar(&o.outage, "outage", 0, "add an act in which the API server is away for so long, from 1m on, in the middle of two faults")
-	f.StringVar(&o.from, "from", "", "a shorter story: install the last release from this git revision, and upgrade from it and back in the middle of faults and a resize")
+	f.StringVar(&o.from, "from", "",
+		"a shorter story: install the last release from this git revision, and upgrade from it and back in the middle of faults and a resize")
 	f.StringVar(&o.acts, "acts", "", "play only these acts, and what they go on from: "+strings.Join(names((&stage{}).acts()), ","))
 	f.StringVar(&o.skip, "skip", "", "leave out these acts")
 	f.StringVar(&o.run, "run", "", "the run to act on, if several are up")
@@ -107,7 +110,8 @@ func parse(arguments []string, w io.Writer) (options, error) {
 		return options{}, err
 	}
 	if f.NArg() > 0 {
-		o.command, o.args = f.Arg(0), f.Args()[1:]
+		o.command = f.Arg(0)
+		o.args = f.Args()[1:]
 	}
 	if o.from != "" && o.command != "run" && o.command != insideCommand {
 		return options{}, fmt.Errorf("-from is for run, and not for %s", o.command)

@@ -57,7 +57,8 @@ func TestInnerProcessGetsTheSameOptions(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, insideCommand, got.command)
 		require.Equal(t, []string{"run", "/dir"}, got.args)
-		got.command, got.args = o.command, o.args
+		got.command = o.command
+		got.args = o.args
 		require.Equal(t, o, got)
 	}
 }

@@ -32,12 +32,16 @@ func observeFiles(args []string) error {
 	if len(args) < 3 {
 		return errors.New("observe wants a duration, a file to make and files to read")
 	}
-	ready, files := args[1], args[2:]
+
+	ready := args[1]
+	files := args[2:]
 	limit, err := time.ParseDuration(args[0])
 	if err != nil {
 		return fmt.Errorf("read duration: %w", err)
 	}
-	last, changed := map[string]string{}, map[string]bool{}
+
+	last := map[string]string{}
+	changed := map[string]bool{}
 	out := json.NewEncoder(os.Stdout)
 	for end := time.Now().Add(limit); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		for _, f := range files {
@@ -45,12 +49,15 @@ func observeFiles(args []string) error {
 			if err != nil {
 				return fmt.Errorf("observe: %w", err)
 			}
+
 			value := strings.TrimSpace(string(b))
 			old, known := last[f]
 			if known && old == value {
 				continue
 			}
-			last[f], changed[f] = value, changed[f] || known
+
+			last[f] = value
+			changed[f] = changed[f] || known
 			if known && len(changed) == len(files) && !slices.Contains(slices.Collect(maps.Values(changed)), false) {
 				end = time.Now().Add(linger)
 			}
@@ -58,6 +65,7 @@ func observeFiles(args []string) error {
 				return fmt.Errorf("print: %w", err)
 			}
 		}
+
 		if ready == "" {
 			continue
 		}
@@ -76,6 +84,7 @@ func (s *stage) observe(ctx context.Context, limit time.Duration, ready string, 
 	if err != nil {
 		return nil, err
 	}
+
 	r, err := s.Node.Exec(ctx, append([]string{filepath.Join(s.Dir, node.Name, "e2e"), "observe", limit.String(), ready}, files...)...)
 	if err != nil {
 		return nil, err
@@ -83,6 +92,7 @@ func (s *stage) observe(ctx context.Context, limit time.Duration, ready string, 
 	if r.Exit != 0 {
 		return nil, fmt.Errorf("observe files in the guest: %s", r.Stderr)
 	}
+
 	var all []seen
 	d := json.NewDecoder(strings.NewReader(r.Stdout))
 	for d.More() {

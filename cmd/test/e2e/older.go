@@ -23,14 +23,17 @@ func buildOlder(ctx context.Context, clone, revision, dir string) error {
 	if err != nil {
 		return fmt.Errorf("find revision %q, which a clone with a part of the history may lack: %w", revision, err)
 	}
+
 	version, err := command(ctx, clone, "git", "describe", "--tags", "--always", commit)
 	if err != nil {
 		return err
 	}
+
 	fmt.Printf("== agent and controller of %s are built\n", version)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("make folder of the older release: %w", err)
 	}
+
 	archive := filepath.Join(dir, "sources.tar")
 	for _, c := range [][]string{
 		{clone, "git", "archive", "--format=tar", "--output=" + archive, commit},
@@ -48,7 +51,8 @@ func buildOlder(ctx context.Context, clone, revision, dir string) error {
 // command runs a program of this machine in a folder and returns what it printed.
 func command(ctx context.Context, dir, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0")
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	out, err := cmd.Output()
 	var failed *exec.ExitError
 	if errors.As(err, &failed) {
@@ -96,13 +100,16 @@ func (s *stage) prepareKustomizations(ctx context.Context) error {
 	if _, err := s.program(ctx, s.packaged("mooringctl"), "certs", "--out", filepath.Join(older, certs)); err != nil {
 		return err
 	}
+
 	if err := os.CopyFS(filepath.Join(s.Dir, certs), os.DirFS(filepath.Join(older, certs))); err != nil {
 		return fmt.Errorf("copy the certificates: %w", err)
 	}
+
 	components := ""
 	if !s.Profile.AdmissionPolicies() {
 		components = ", ../deploy/components/before-1.30, ../deploy/components/before-1.30/controller"
 	}
+
 	for dir, tag := range map[string]string{s.manifests(true): olderDir, s.manifests(false): s.Build.Version.Tag()} {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err

@@ -13,14 +13,16 @@ func TestAnOlderRevisionIsBuilt(t *testing.T) {
 	clone := t.TempDir()
 	git := func(args ...string) {
 		t.Helper()
-		out, err := exec.Command("git", append([]string{"-C", clone, "-c", "user.name=x", "-c", "user.email=x@example.com"}, args...)...).CombinedOutput()
+		out, err := exec.Command("git",
+			append([]string{"-C", clone, "-c", "user.name=x", "-c", "user.email=x@example.com"}, args...)...).CombinedOutput()
 		require.NoError(t, err, "%s", out)
 	}
 	write := func(release string) {
 		t.Helper()
 		for name, text := range map[string]string{
-			"go.mod":                         "module example.com/x\n",
-			"cmd/mooring-agent/main.go":      "package main\n\nvar version string\n\nfunc main() { print(\"" + release + " \", version) }\n",
+			"go.mod": "module example.com/x\n",
+			"cmd/mooring-agent/main.go": "package main\n\nvar version string\n\nfunc main() { print(\"" + release +
+				" \", version) }\n",
 			"cmd/mooring-controller/main.go": "package main\n\nfunc main() {}\n",
 		} {
 			require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(clone, name)), 0o755))
@@ -46,6 +48,7 @@ func TestAnOlderRevisionIsBuilt(t *testing.T) {
 	require.Contains(t, string(now), "being written")
 
 	for _, revision := range []string{"v9.9.9", "--help"} {
-		require.ErrorContains(t, buildOlder(t.Context(), clone, revision, filepath.Join(t.TempDir(), olderDir)), "a part of the history may lack")
+		require.ErrorContains(t, buildOlder(t.Context(), clone, revision, filepath.Join(t.TempDir(), olderDir)),
+			"a part of the history may lack")
 	}
 }

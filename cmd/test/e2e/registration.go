@@ -28,17 +28,20 @@ func (s *stage) webhooksRegistered(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var validating admissionregistrationv1.ValidatingWebhookConfigurationList
 	var mutating admissionregistrationv1.MutatingWebhookConfigurationList
 	if err := errors.Join(s.Client.List(ctx, &validating), s.Client.List(ctx, &mutating)); err != nil {
 		return err
 	}
+
 	var errs []error
 	for _, configuration := range validating.Items {
 		for _, w := range configuration.Webhooks {
 			errs = append(errs, issuedSince(earliest, configuration.Name, w.ClientConfig.CABundle))
 		}
 	}
+
 	for _, configuration := range mutating.Items {
 		for _, w := range configuration.Webhooks {
 			errs = append(errs, issuedSince(earliest, configuration.Name, w.ClientConfig.CABundle))
@@ -53,10 +56,12 @@ func (s *stage) earliestBundle(ctx context.Context) (time.Time, error) {
 	if err := s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: "mooring-controller"}, &lease); err != nil {
 		return time.Time{}, err
 	}
+
 	holder := lease.Spec.HolderIdentity
 	if holder == nil || *holder == "" || lease.Spec.AcquireTime == nil || lease.Spec.RenewTime == nil {
 		return time.Time{}, errors.New("no controller leads")
 	}
+
 	var pod corev1.Pod
 	if err := s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: *holder}, &pod); err != nil {
 		return time.Time{}, fmt.Errorf("find the leader: %w", err)
@@ -64,6 +69,7 @@ func (s *stage) earliestBundle(ctx context.Context) (time.Time, error) {
 	if pod.DeletionTimestamp != nil {
 		return time.Time{}, fmt.Errorf("the leader %s is being deleted", pod.Name)
 	}
+
 	elected := lease.Spec.AcquireTime.Time
 	if lease.Spec.RenewTime.Sub(elected) >= settledTerm && pod.Status.StartTime != nil {
 		return pod.Status.StartTime.Time, nil

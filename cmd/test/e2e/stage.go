@@ -166,19 +166,23 @@ func (s *stage) finish(o options, cause error) error {
 	if s.Machine != nil && s.Control != nil {
 		machine, control = s.ResidentMemory()
 	}
+
 	var err error
 	if o.logs != "" {
 		err = s.SaveLogs(o.logs)
 	}
+
 	begun := time.Now()
 	err = errors.Join(err, s.Down())
 	s.say("down: %.1f s", time.Since(begun).Seconds())
 	if o.args[0] == "up" {
 		return err
 	}
+
 	for _, p := range s.Phases() {
 		s.figures.Noted("phase: "+p.Name, "s", p.Took.Seconds())
 	}
+
 	s.figures.Noted("memory of the virtual machine", "MiB", float64(machine>>20))
 	s.figures.Noted("memory of the control plane", "MiB", float64(control>>20))
 	s.figures.Noted("the whole run", "s", time.Since(s.begun).Seconds())

@@ -31,6 +31,7 @@ func supervise(ctx context.Context, o options) (code int, err error) {
 	if os.Geteuid() != 0 {
 		return 2, errors.New("this makes network namespaces and file systems: run it as root")
 	}
+
 	cache, err := cluster.OpenCache()
 	if err != nil {
 		return 1, err
@@ -46,13 +47,16 @@ func supervise(ctx context.Context, o options) (code int, err error) {
 	if err != nil {
 		return 1, fmt.Errorf("find own program: %w", err)
 	}
+
 	if o.from != "" { // while there is a network
 		if err := buildOlder(ctx, filepath.Dir(filepath.Dir(self)), o.from, filepath.Join(r.dir, olderDir)); err != nil {
 			return 1, err
 		}
 	}
+
 	cmd := exec.Command(self, insideArguments(o, r.dir)...)
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: unix.CLONE_NEWNET | unix.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL,
 		// An interrupt from the terminal is for this process, which passes it on.
@@ -63,12 +67,14 @@ func supervise(ctx context.Context, o options) (code int, err error) {
 	if err := cmd.Start(); err != nil {
 		return 1, fmt.Errorf("start in a namespace of its own: %w", err)
 	}
+
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	if err := r.name(cmd.Process.Pid); err != nil {
 		_ = cmd.Process.Kill()
 		return 1, errors.Join(err, <-ended)
 	}
+
 	select {
 	case <-ended:
 	case <-ctx.Done():
@@ -84,6 +90,7 @@ func supervise(ctx context.Context, o options) (code int, err error) {
 			return 1, errors.New("the run did not end within 90 s and was killed")
 		}
 	}
+
 	if s := cmd.ProcessState.ExitCode(); s >= 0 {
 		return s, nil
 	}
@@ -169,10 +176,12 @@ func (r *runFolder) name(pid int) error {
 	if err := shareNames(); err != nil {
 		return fmt.Errorf("name the network namespace: share %s: %w", netnsDir, err)
 	}
+
 	f, err := os.OpenFile(r.netns(), os.O_CREATE|os.O_EXCL|os.O_RDONLY, 0)
 	if err != nil {
 		return fmt.Errorf("name the network namespace: %w", err)
 	}
+
 	f.Close()
 	if err := unix.Mount(fmt.Sprintf("/proc/%d/ns/net", pid), r.netns(), "none", unix.MS_BIND, ""); err != nil {
 		return fmt.Errorf("name the network namespace: %w", err)
@@ -192,6 +201,7 @@ func (r *runFolder) remove() error {
 	if err := os.RemoveAll(r.dir); err != nil {
 		errs = append(errs, fmt.Errorf("remove folder of the run: %w", err))
 	}
+
 	if r.lock != nil {
 		r.lock.Close()
 	}
@@ -204,6 +214,7 @@ func sweep(runs string) error {
 	if err != nil {
 		return fmt.Errorf("list runs: %w", err)
 	}
+
 	for _, d := range dirs {
 		lock, err := os.Open(filepath.Join(d, "lock"))
 		if err != nil {
@@ -213,6 +224,7 @@ func sweep(runs string) error {
 			fmt.Fprintln(os.Stderr, "e2e: removing what a killed run left:", d)
 			err = (&runFolder{dir: d}).remove()
 		}
+
 		lock.Close()
 		if err != nil {
 			return err
@@ -227,6 +239,7 @@ func living(runs, name string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("list runs: %w", err)
 	}
+
 	var found []string
 	for _, d := range dirs {
 		lock, err := os.Open(filepath.Join(d, "lock"))
@@ -238,6 +251,7 @@ func living(runs, name string) (string, error) {
 		}
 		lock.Close()
 	}
+
 	switch len(found) {
 	case 1:
 		return found[0], nil

@@ -35,22 +35,27 @@ func printTraces() error {
 			return err
 		}
 	}
+
 	if err := cgroups(add); err != nil {
 		return err
 	}
+
 	mounts, err := os.ReadFile("/proc/mounts")
 	if err != nil {
 		return fmt.Errorf("list mounts: %w", err)
 	}
+
 	for line := range strings.Lines(string(mounts)) {
 		if strings.Contains(line, "mooring") {
 			add("mount", strings.TrimSpace(line))
 		}
 	}
+
 	processes, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {
 		return err
 	}
+
 	for _, p := range processes {
 		b, err := os.ReadFile(p)
 		name, _, _ := strings.Cut(string(b), "\x00")
@@ -61,9 +66,11 @@ func printTraces() error {
 	if err := disciplines(add); err != nil {
 		return err
 	}
+
 	if err := programs(add); err != nil {
 		return err
 	}
+
 	slices.Sort(lines)
 	_, err = fmt.Println(strings.Join(lines, "\n"))
 	return err
@@ -116,6 +123,7 @@ func disciplinesIn(namespace string, add func(kind, what string)) error {
 	if err != nil {
 		return err
 	}
+
 	for _, l := range links {
 		list, err := h.QdiscList(l)
 		if err != nil {
@@ -135,8 +143,12 @@ func disciplinesIn(namespace string, add func(kind, what string)) error {
 // programs lists the BPF programs that the kernel holds, save those by which the
 // container runtime guards devices.
 func programs(add func(kind, what string)) error {
-	const nextID, getFD, getInfo = 11, 13, 15 // enum bpf_cmd, include/uapi/linux/bpf.h
-	const cgroupDevice = 15                   // BPF_PROG_TYPE_CGROUP_DEVICE
+	const (
+		nextID  = 11
+		getFD   = 13
+		getInfo = 15
+	) // enum bpf_cmd, include/uapi/linux/bpf.h
+	const cgroupDevice = 15 // BPF_PROG_TYPE_CGROUP_DEVICE
 	for id := uint32(0); ; {
 		next := struct{ start, next, flags uint32 }{start: id}
 		if _, _, errno := unix.Syscall(unix.SYS_BPF, nextID, uintptr(unsafe.Pointer(&next)), unsafe.Sizeof(next)); errno != 0 {
@@ -145,12 +157,14 @@ func programs(add func(kind, what string)) error {
 			}
 			return fmt.Errorf("list BPF programs: %w", errno)
 		}
+
 		id = next.next
 		open := struct{ id, next, flags uint32 }{id: id}
 		fd, _, errno := unix.Syscall(unix.SYS_BPF, getFD, uintptr(unsafe.Pointer(&open)), unsafe.Sizeof(open))
 		if errno != 0 {
 			continue // gone meanwhile
 		}
+
 		info := struct {
 			kind, id      uint32
 			tag           [8]byte
@@ -172,6 +186,7 @@ func programs(add func(kind, what string)) error {
 		if err := unix.Close(int(fd)); err != nil || errno != 0 {
 			return fmt.Errorf("look at BPF program %d: %w", id, errors.Join(errno, err))
 		}
+
 		if info.kind != cgroupDevice {
 			add("program", string(bytes.TrimRight(info.name[:], "\x00")))
 		}
@@ -185,6 +200,7 @@ func (s *stage) traces(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	lines := strings.Split(out, "\n")
 	for _, pod := range databasePods() {
 		values, err := s.control(ctx, pod, "cpuset.cpus.effective", "cpuset.mems.effective", "cgroup.events")

@@ -43,7 +43,8 @@ func (s *stage) packaged(program string) string {
 // userCommand returns a command that runs with the user's environment and working directory.
 func (s *stage) userCommand(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir, cmd.Env = workDir(s.Dir), append(userEnv(s.Dir), "HOME="+s.Dir)
+	cmd.Dir = workDir(s.Dir)
+	cmd.Env = append(userEnv(s.Dir), "HOME="+s.Dir)
 	// Cancel the whole process group: a script has children.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

@@ -20,10 +20,12 @@ func serve(path string) (address string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("read the example: %w", err)
 	}
+
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return "", fmt.Errorf("serve the example: %w", err)
 	}
+
 	var scrapes atomic.Int64
 	go func() {
 		// Without it the queries that need it fail.

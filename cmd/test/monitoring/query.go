@@ -26,10 +26,12 @@ func prometheis(dir string, o options, all *rig.Group) (live []server, made serv
 	if err != nil {
 		return nil, made, err
 	}
+
 	made = server{"example", "127.0.0.1:29763"}
 	if err := made.start(dir, o.rules, example, all); err != nil {
 		return nil, made, err
 	}
+
 	live = []server{{"classic", "127.0.0.1:29761"}, {"native", "127.0.0.1:29762"}}
 	for _, s := range live {
 		if err := s.start(dir, o.rules, agentAddress, all); err != nil {
@@ -63,7 +65,9 @@ scrape_configs:
 	if err := os.WriteFile(path, []byte(config), 0o644); err != nil {
 		return fmt.Errorf("write configuration: %w", err)
 	}
-	args := []string{"--config.file", path, "--storage.tsdb.path", filepath.Join(dir, s.name), "--web.listen-address", s.address, "--log.level=warn"}
+	args := []string{
+		"--config.file", path, "--storage.tsdb.path", filepath.Join(dir, s.name), "--web.listen-address", s.address, "--log.level=warn",
+	}
 	if s.name == "native" {
 		args = append(args, "--enable-feature=native-histograms")
 	}
@@ -74,7 +78,9 @@ scrape_configs:
 // askAll asks every query of every dashboard and counts those without data. Those for which the
 // agent needs what this machine does not have are asked of made instead.
 func (s server) askAll(ctx context.Context, made server, figures *lab.Figures) error {
-	all, empty, excused := panels.All(), 0, 0
+	all := panels.All()
+	empty := 0
+	excused := 0
 	for _, q := range all {
 		n, err := s.ask(ctx, q.Expr)
 		if err == nil && n == 0 && q.Needs != "" {
@@ -87,11 +93,13 @@ func (s server) askAll(ctx context.Context, made server, figures *lab.Figures) e
 		if err != nil {
 			return fmt.Errorf("%s: %s: %w", s.name, q.Where, err)
 		}
+
 		if n == 0 {
 			empty++
 			fmt.Printf("%-8s NO DATA: %s\n         %s\n", s.name, q.Where, q.Expr)
 		}
 	}
+
 	figures.Equal("queries without data, "+s.name+" histograms", float64(empty), "queries", 0)
 	fmt.Printf("%s: %d queries, %d without data, %d by the example alone\n", s.name, len(all), empty, excused)
 	return nil
@@ -104,6 +112,7 @@ func (s server) ask(ctx context.Context, expr string) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("ask Prometheus: %w", err)
 	}
+
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
@@ -117,6 +126,7 @@ func (s server) ask(ctx context.Context, expr string) (int, error) {
 	if err := json.NewDecoder(resp.Body).Decode(&answer); err != nil {
 		return 0, fmt.Errorf("read answer of Prometheus: %w", err)
 	}
+
 	if answer.Error != "" {
 		return 0, fmt.Errorf("%s: %s", answer.Error, expr)
 	}

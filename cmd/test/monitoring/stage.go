@@ -37,11 +37,13 @@ func check(ctx context.Context, dir string, o options, figures *lab.Figures) (er
 	if err != nil {
 		return err
 	}
+
 	var d databases
 	defer func() { err = errors.Join(err, d.stop()) }()
 	if err := d.start(ctx, root); err != nil {
 		return err
 	}
+
 	measuring, err := probe.MeasureRunTime()
 	if err != nil {
 		return err
@@ -49,37 +51,45 @@ func check(ctx context.Context, dir string, o options, figures *lab.Figures) (er
 	defer func() { err = errors.Join(err, measuring.Close()) }()
 	all := &rig.Group{Dir: dir}
 	defer func() { err = errors.Join(err, all.Stop()) }()
-	redis, err := dbserver.Command(context.WithoutCancel(ctx), root, "redis", "redis-server", "--port", redisPort, "--bind", "127.0.0.1", "--save", "", "--dir", "/tmp")
+	redis, err := dbserver.Command(context.WithoutCancel(ctx), root, "redis", "redis-server", "--port", redisPort, "--bind", "127.0.0.1",
+		"--save", "", "--dir", "/tmp")
 	if err != nil {
 		return err
 	}
+
 	started, err := all.Start("redis", redis)
 	if err != nil {
 		return err
 	}
+
 	leave, err := lab.Apart(started.PID(), ownCgroup+"-redis")
 	defer func() { err = errors.Join(err, leave()) }()
 	if err != nil {
 		return err
 	}
+
 	self, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find own binary: %w", err)
 	}
+
 	logins := filepath.Join(dir, "logins")
 	if err := os.WriteFile(logins, []byte(strings.ReplaceAll(allLogins, "OWN", ownCgroup)), 0o600); err != nil {
 		return fmt.Errorf("write logins: %w", err)
 	}
+
 	agent, err := rig.NewAgent(filepath.Join(filepath.Dir(self), "mooring-agent"), dir)
 	agent.MetricsAddress = agentAddress
 	if err := errors.Join(err, agent.Launch("--probe", o.probe, "--probe-logins", logins)); err != nil {
 		return err
 	}
+
 	all.Processes = append(all.Processes, agent.Process)
 	servers, made, err := prometheis(dir, o, all)
 	if err != nil {
 		return err
 	}
+
 	loaded, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)
 	go func() { ended <- load(loaded, dir, d.pg, d.my) }()
@@ -91,11 +101,13 @@ func check(ctx context.Context, dir string, o options, figures *lab.Figures) (er
 	if err == nil {
 		err = ctx.Err()
 	}
+
 	if err == nil {
 		for _, s := range servers {
 			err = errors.Join(err, s.askAll(ctx, made, figures))
 		}
 	}
+
 	stop()
 	return errors.Join(err, all.Died())
 }
@@ -153,10 +165,12 @@ func (d *databases) stop() error {
 // replicaOf starts a replica, and makes the table of the heartbeat that it is to get.
 func replicaOf(ctx context.Context, pg *dbserver.Server) (*dbserver.Server, error) {
 	hba := filepath.Join("/", pg.Root, pg.Dir, "pg_hba.conf")
-	if err := os.WriteFile(hba, []byte("local all all trust\nhost all all all trust\nhost replication all all trust\n"), 0o644); err != nil {
+	if err := os.WriteFile(hba, []byte("local all all trust\nhost all all all trust\nhost replication all all trust\n"),
+		0o644); err != nil {
 		return nil, fmt.Errorf("allow replication: %w", err)
 	}
-	if _, err := pg.Query(ctx, "CREATE SCHEMA mooring; CREATE TABLE mooring.heartbeat (id text PRIMARY KEY, ts timestamptz NOT NULL, seq bigint NOT NULL); SELECT pg_reload_conf()"); err != nil {
+	if _, err := pg.Query(ctx,
+		"CREATE SCHEMA mooring; CREATE TABLE mooring.heartbeat (id text PRIMARY KEY, ts timestamptz NOT NULL, seq bigint NOT NULL); SELECT pg_reload_conf()"); err != nil {
 		return nil, fmt.Errorf("prepare the primary: %w", err)
 	}
 	return dbserver.StartPostgresReplica(ctx, dbserver.Options{Root: pg.Root, Dir: "/srv/replica", Address: pg.Address, Port: 25443}, pg)
@@ -189,6 +203,7 @@ func load(ctx context.Context, dir string, pg, my *dbserver.Server) error {
 	if out, err := fill.CombinedOutput(); err != nil {
 		return fmt.Errorf("fill: %w: %s", err, out)
 	}
+
 	// Each run begins with logins.
 	for ctx.Err() == nil {
 		run, err := dbserver.Command(ctx, pg.Root, "", "pgbench", append([]string{"-n", "-c", "2", "-T", "2", "-R", "50"}, bench...)...)
@@ -202,9 +217,11 @@ func load(ctx context.Context, dir string, pg, my *dbserver.Server) error {
 		if _, err := pg.Query(ctx, "BEGIN; SELECT count(*) FROM pgbench_accounts; ROLLBACK; SELECT 1/0"); err == nil {
 			return errors.New("PostgreSQL divided by zero")
 		}
+
 		if _, err := my.Query(ctx, "BEGIN; SELECT SLEEP(0.02); COMMIT; SELECT * FROM nothing.there"); err == nil {
 			return errors.New("MariaDB read a table that is not there")
 		}
+
 		cli, err := dbserver.Command(ctx, pg.Root, "", "redis-cli", "-p", redisPort, "-r", "50", "SET", "key", "value")
 		if err != nil {
 			return err
@@ -231,12 +248,14 @@ func readFromDisk(path string) error {
 	if _, err := f.Write(page); err != nil {
 		return err
 	}
+
 	if err := f.Sync(); err != nil {
 		return err
 	}
 	if err := unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED); err != nil {
 		return err
 	}
+
 	_, err = f.ReadAt(page, 0)
 	return err
 }

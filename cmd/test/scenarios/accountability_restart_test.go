@@ -21,7 +21,8 @@ import (
 
 // Three users create, approve and abort resizes, at least 100 times and until both controllers are replaced.
 func (s *bank) namesSurviveARollingRestart() {
-	users, clients := []string{"ann", "ben", "cho"}, map[string]client.Client{}
+	users := []string{"ann", "ben", "cho"}
+	clients := map[string]client.Client{}
 	for _, user := range users {
 		s.User(user, "mooring-requester")
 		config := *s.API.Config
@@ -31,10 +32,13 @@ func (s *bank) namesSurviveARollingRestart() {
 		require.NoError(s.T, err)
 	}
 	s.Kubectl("rollout", "status", "-n", "mooring-system", "deployment/mooring-controller")
-	old, spec := s.Controllers(), testbed.Get[v1alpha1.InstanceResize](s.Bed, "alone").Spec
+	old := s.Controllers()
+	spec := testbed.Get[v1alpha1.InstanceResize](s.Bed, "alone").Spec
 	require.Len(s.T, old, 2)
 	isOld := func(p *testbed.Pod) bool { return p.Name == old[0].Name || p.Name == old[1].Name }
-	spec.Abort, spec.Approved, spec.Reapproved = false, nil, nil
+	spec.Abort = false
+	spec.Approved = nil
+	spec.Reapproved = nil
 	spec.Suspend = true
 
 	s.Kubectl("rollout", "restart", "-n", "mooring-system", "deployment/mooring-controller")
@@ -43,7 +47,8 @@ func (s *bank) namesSurviveARollingRestart() {
 	for i := 0; len(want) < 100 || slices.ContainsFunc(s.Controllers(), isOld); i++ {
 		require.Less(s.T, i, 500, "the restart does not finish")
 		z := &v1alpha1.InstanceResize{Spec: spec}
-		z.Namespace, z.Name = "default", fmt.Sprint("restart-", i)
+		z.Namespace = "default"
+		z.Name = fmt.Sprint("restart-", i)
 		for j, step := range []struct{ action, patch string }{
 			{"Created", ""}, {"Approved", `{"spec": {"approved": ["orders-0"]}}`}, {"AbortRequested", `{"spec": {"abort": true}}`},
 		} {

@@ -24,7 +24,8 @@ func TestAccountability(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			testbed.Run(t, testbed.Options{Kubernetes: release}, func(b *testbed.Bed) {
 				s := &bank{Bed: b, db: b.Redis("orders-0", testbed.Spec{Labels: map[string]string{"role": "primary"}})}
-				s.maker, s.checker = b.User("maker", "mooring-requester", "mooring-chaos"), b.User("checker", "mooring-approver")
+				s.maker = b.User("maker", "mooring-requester", "mooring-chaos")
+				s.checker = b.User("checker", "mooring-approver")
 				s.awaitWebhooks()
 				b.Declare("ChaosTemplate", "frozen", `proves: x, expect: x, emergency: [x],
 					experiment: {target: {role: primary}, duration: 1s, fault: {freeze: {}}}`)

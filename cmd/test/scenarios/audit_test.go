@@ -88,7 +88,10 @@ SELECT 1 FROM orders a, orders b JOIN orders c USING (id) JOIN orders d USING (i
 	a := awaitChecks(b, "orders", query.CheckFailed, "no-password", "superuser-logins", "member-settings", "backup",
 		"unused-accounts", "unused-indexes", "large-transactions", "wide-joins", "full-scans")
 	for _, check := range a.Checks {
-		if want := map[string]string{"unused-accounts": "payroll_app", "unused-indexes": "postgres.public.orders.nowhere"}[check.Name]; want != "" {
+		if want := map[string]string{
+			"unused-accounts": "payroll_app",
+			"unused-indexes":  "postgres.public.orders.nowhere",
+		}[check.Name]; want != "" {
 			assert.Len(b.T, check.Items, 1, "what only the replica uses is in use")
 			assert.Equal(b.T, want, check.Items[0].Object)
 		}
@@ -125,7 +128,8 @@ SELECT 1 FROM orders a, orders b JOIN orders c USING (id) JOIN orders d USING (i
 
 func auditOfMariaDBWorkload(b *testbed.Bed) {
 	db := b.MariaDB("loans-0", testbed.Spec{})
-	db.Query("CREATE DATABASE shop; CREATE TABLE shop.t (id int PRIMARY KEY, n int); INSERT INTO shop.t SELECT seq, 0 FROM shop.seq_1_to_500")
+	db.Query(
+		"CREATE DATABASE shop; CREATE TABLE shop.t (id int PRIMARY KEY, n int); INSERT INTO shop.t SELECT seq, 0 FROM shop.seq_1_to_500")
 	b.Policy("loans", "engine: mariadb, probe: {secretRef: {name: probe-root}}")
 	awaitChecks(b, "loans", query.CheckUnknown, "server-checks")
 	b.Policy("loans", "engine: mariadb, probe: {secretRef: {name: probe-root}, inspect: true}, inspection: {maxTransactionRows: 100}")

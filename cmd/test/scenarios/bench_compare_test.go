@@ -146,7 +146,10 @@ type benchedResult struct {
 // TestBenchCompare makes all changes side by side, each on a database of its own. The clients' logs judge whether a
 // change was harmful.
 func TestBenchCompare(t *testing.T) {
-	const history, evidence = 80 * time.Second, 95 * time.Second
+	const (
+		history  = 80 * time.Second
+		evidence = 95 * time.Second
+	)
 
 	options := changeBed
 	options.Alone = true

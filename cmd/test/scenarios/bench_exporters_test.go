@@ -32,7 +32,9 @@ func compareWithExporters(n *denseNode) {
 	require.NoError(n.T, err)
 	defer statistics.Close()
 
-	agentMeter, probeMeter, exportersMeter := startMeter(n.Agent().CPUTime), startMeter(n.probeTime), startMeter(pod.CPUTime)
+	agentMeter := startMeter(n.Agent().CPUTime)
+	probeMeter := startMeter(n.probeTime)
+	exportersMeter := startMeter(pod.CPUTime)
 	var prometheus sync.WaitGroup
 	prometheus.Go(func() {
 		for range rounds {
@@ -41,7 +43,9 @@ func compareWithExporters(n *denseNode) {
 	})
 	n.work(rounds * denseScrapeInterval)
 	prometheus.Wait()
-	agent, probe, exporters := agentMeter(), probeMeter(), exportersMeter()
+	agent := agentMeter()
+	probe := probeMeter()
+	exporters := exportersMeter()
 
 	servers := startMeter(n.serversTime)
 	n.scrapeInTurn(urls)
@@ -61,7 +65,10 @@ func compareWithExporters(n *denseNode) {
 
 // startExporters runs Debian's exporters with their defaults in one pod.
 func (n *denseNode) startExporters() (pod *testbed.Pod, urls []string) {
-	const name, firstPort = "exporters-0", 9100
+	const (
+		name      = "exporters-0"
+		firstPort = 9100
+	)
 	require.NoError(n.T, os.CopyFS(n.Volume(name), os.DirFS(rig.Cached("exporters/usr/bin"))))
 	commands := []string{"/data/prometheus-node-exporter --no-collector.systemd --no-collector.textfile"}
 	for i, ledger := range n.ledgers {
@@ -69,14 +76,17 @@ func (n *denseNode) startExporters() (pod *testbed.Pod, urls []string) {
 			"DATA_SOURCE_NAME='user=postgres sslmode=disable host="+ledger.IP()+"' /data/prometheus-postgres-exporter",
 			"/data/prometheus-redis-exporter --redis.addr=redis://"+n.caches[i].Address())
 	}
+
 	var script strings.Builder
 	for i, command := range commands {
 		fmt.Fprintf(&script, "%s --web.listen-address=:%d &\n", command, firstPort+i)
 	}
+
 	pod = n.StartPod(name, script.String()+"wait", testbed.Spec{CPU: "2", Memory: "2Gi"})
 	for i := range commands {
 		urls = append(urls, fmt.Sprintf("http://%s:%d/metrics", pod.IP(), firstPort+i))
 	}
+
 	n.Eventually("the exporters reach their servers", func(c *assert.CollectT) {
 		for _, url := range urls {
 			text, err := rig.Get(n.T.Context(), url)
@@ -120,6 +130,7 @@ func (n *denseNode) probeTime() (sum time.Duration) {
 			require.NoError(n.T, err)
 		}
 	}
+
 	require.NotEmpty(n.T, programs, "the agent has no BPF programs")
 	for _, used := range programs {
 		sum += used

@@ -16,7 +16,8 @@ func TestBenchNodeAgainstRelease(t *testing.T) {
 			n.work(denseScrapeInterval)
 			meter := startMeter(n.Agent().CPUTime)
 			n.work(3 * denseScrapeInterval)
-			cores, mib = meter(), float64(n.cgroupNumber(n.Agent(), "memory.max_usage_in_bytes", "memory.peak")>>20)
+			cores = meter()
+			mib = float64(n.cgroupNumber(n.Agent(), "memory.max_usage_in_bytes", "memory.peak") >> 20)
 			n.figures.Noted(name+": CPU", "cores", cores)
 			n.figures.Noted(name+": peak memory, with maps and page cache", "MiB", mib)
 			return cores, mib

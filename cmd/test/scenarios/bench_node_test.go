@@ -32,6 +32,7 @@ func TestBenchNode(t *testing.T) {
 			})
 		})
 	}
+
 	t.Run("exporters", func(t *testing.T) {
 		runDenseNode(t, denseLoad{instances: 40, backends: 20, texts: 50, idleClients: 19, rate: 240}, compareWithExporters)
 	})
@@ -61,6 +62,7 @@ func (n *denseNode) restartWithHistory() {
 	for _, holder := range n.holders {
 		require.NoError(n.T, holder.Thaw())
 	}
+
 	n.prime()
 	n.work(2 * denseScrapeInterval)
 }
@@ -74,17 +76,23 @@ func (n *denseNode) fillHistory() {
 
 // momentOf is like Until, but precise.
 func (n *denseNode) momentOf(condition func() bool) time.Time {
-	const precision, timeout = 20 * time.Millisecond, 5 * time.Minute
+	const (
+		precision = 20 * time.Millisecond
+		timeout   = 5 * time.Minute
+	)
 	check := func(context.Context) (bool, error) { return condition(), nil }
 	require.NoError(n.T, wait.PollUntilContextTimeout(n.T.Context(), precision, timeout, true, check))
 	return time.Now()
 }
 
 func (n *denseNode) measureCost() {
-	agent, before := n.Agent(), n.scrape()
-	start, used := time.Now(), agent.CPUTime()
+	agent := n.Agent()
+	before := n.scrape()
+	start := time.Now()
+	used := agent.CPUTime()
 	sent := float64(n.work(4 * denseScrapeInterval))
-	seconds, f := time.Since(start).Seconds(), &n.figures
+	seconds := time.Since(start).Seconds()
+	f := &n.figures
 	f.AtMost(n.label("agent CPU"), (agent.CPUTime()-used).Seconds()/seconds, "cores", 0.1)
 	after := n.scrape()
 	increase := func(metric string) float64 { return sumOfSeries(after, metric) - sumOfSeries(before, metric) }
@@ -104,7 +112,10 @@ func (n *denseNode) measureCost() {
 
 // measureAudit reports the CPU of the whole agent while it writes a record for every command.
 func (n *denseNode) measureAudit() {
-	const rate, records = 5000, `mooring_records_total\{kind="read"\}`
+	const (
+		rate    = 5000
+		records = `mooring_records_total\{kind="read"\}`
+	)
 	n.Policy("cache", "engine: redis, statements: {audit: [all]}")
 	n.Until("commands are audited", func() bool {
 		n.getFromAnyCache()

@@ -27,11 +27,16 @@ import (
 )
 
 // The goals, in seconds.
-const readGoal, searchGoal, exportGoal = 1, 2, 5
+const (
+	readGoal   = 1
+	searchGoal = 2
+	exportGoal = 5
+)
 
 const (
 	// One user's time is the median of soloRuns. That of the team is the longest.
-	soloRuns, teamSize = 3, 10
+	soloRuns = 3
+	teamSize = 10
 	// readTimeout ends a read that hangs.
 	readTimeout = time.Minute
 	// uiKeepsReplies is longer than kubectl mooring ui reuses a reply.

@@ -21,7 +21,8 @@ const (
 // A batch job holds a row in an open transaction. A DBA without a shell finds it, and the advice ends the wait.
 func TestBlockerIsFoundFromKubectl(t *testing.T) {
 	testbed.Run(t, testbed.Options{}, func(b *testbed.Bed) {
-		db, noLogin := b.Postgres("orders-0", testbed.Spec{}), b.Postgres("cards-0", testbed.Spec{})
+		db := b.Postgres("orders-0", testbed.Spec{})
+		noLogin := b.Postgres("cards-0", testbed.Spec{})
 		db.Query(accountTable)
 		noLogin.Query(accountTable)
 		b.Policy("orders", "engine: postgresql, "+b.Probe("postgres"))

@@ -97,13 +97,17 @@ func partitionsAreNotLocked(b *testbed.Bed) {
 }
 
 func costlyPlansHaveAnAnswer(b *testbed.Bed) {
-	const tables, depth = 60, 200
+	const (
+		tables = 60
+		depth  = 200
+	)
 	db := startPlanned(b, "reports", b.WithHypoPG(testbed.Spec{}), "CREATE EXTENSION hypopg;"+
 		forEach(tables, "CREATE TABLE d%1$s AS SELECT n AS id, n AS code FROM generate_series(1, 6000) n")+"ANALYZE")
 	join := "SELECT count(*) AS joined FROM d0"
 	for i := 1; i < tables; i++ {
 		join += fmt.Sprintf(" JOIN d%d ON d%[1]d.id = d%d.code", i, (i-1)/3)
 	}
+
 	nested := "SELECT 1 AS nested FROM d0 WHERE code = " +
 		strings.Repeat("(SELECT max(id) FROM d1 WHERE code = ", depth) + "7" + strings.Repeat(")", depth)
 	for _, c := range []struct{ name, statement, answer string }{
@@ -144,7 +148,10 @@ func manyTablesAreAudited(b *testbed.Bed) {
 }
 
 func unopenedTablesStayClosed(b *testbed.Bed) {
-	const tables, limitMiB = 1000, 512
+	const (
+		tables   = 1000
+		limitMiB = 512
+	)
 	db := b.MariaDB("ledgers-0", testbed.Spec{
 		Memory: fmt.Sprint(limitMiB, "Mi"),
 		Args:   "--innodb-flush-log-at-trx-commit=0 --innodb-file-per-table=0 --debug-no-sync --innodb-stats-persistent=0",

@@ -59,7 +59,8 @@ func slowShardBehindGateway(b *testbed.Bed) {
 
 	assert.Equal(b.T, 1, strings.Count(out, "Statement time:"), "the layers are shown once")
 
-	dba, tab := b.User("dba", "mooring-diagnose"), browser.NewTab(b.T)
+	dba := b.User("dba", "mooring-diagnose")
+	tab := browser.NewTab(b.T)
 	dba.Await(`2/2 .* account-shard1 .*select amount`, "mooring", "top", "--policy", "account", "--once")
 	tab.Open(startUI(b, dba))
 	tab.Resize(1440, 900)
@@ -87,10 +88,12 @@ func slowShardByLabel(b *testbed.Bed) {
 		spec := testbed.Spec{Node: node, Labels: map[string]string{"shard": fmt.Sprint("s", i)}}
 		shards = append(shards, b.Postgres(fmt.Sprint("ledger-", i), spec))
 	}
+
 	createEntries(shards[0], shards[1])
 	for _, db := range shards {
 		defer db.Pgbench(entryLookup, "-c 2 -R 20 -L 1000").Kill()
 	}
+
 	for _, spec := range []string{"engine: postgresql", "engine: postgresql, clusterLabel: shard"} {
 		b.Policy("ledger", spec)
 		b.Admin().Await(`ledger-1 is .* slower than its peers`, "mooring", "diagnose", "--policy", "ledger")
@@ -106,10 +109,12 @@ func hotRedisShard(b *testbed.Bed) {
 	for i, tag := range "bca" {
 		sendEvery(b, d.Shards[i][0], 200*time.Millisecond, fmt.Sprintf(script, tag))
 	}
+
 	hot := d.Shards[1][0]
 	for range 4 {
 		sendEvery(b, hot, 4*time.Millisecond, fmt.Sprintf(script, 'c'))
 	}
+
 	awaitShardFinding(b, hot, "stock", "hot-shard")
 	// The shards start at different times, so the first comparison can lack the last one.
 	b.Admin().Await(`(CRITICAL|WARNING)  uneven load: .*stock-1 gets \d+% of the calls of 3 shards`,
@@ -123,8 +128,10 @@ func healthyResharding(b *testbed.Bed) {
 	for i, tag := range "bca" {
 		sendEvery(b, d.Shards[i][0], 50*time.Millisecond, fmt.Sprintf("INCR {%c}%%d", tag))
 	}
+
 	b.Admin().Await(`(?s)3 shards.*3/3 .*(?i:incr)`, "mooring", "diagnose", "--policy", "carts")
-	from, to := d.Shards[0][0], d.Shards[1][0]
+	from := d.Shards[0][0]
+	to := d.Shards[1][0]
 	_, err := rig.Run(b.Command(fmt.Sprintf(
 		"redis-cli --cluster reshard %s --cluster-from %s --cluster-to %s --cluster-slots 5461 --cluster-yes",
 		from.Address(), from.Query("CLUSTER MYID"), to.Query("CLUSTER MYID"))))
@@ -147,7 +154,8 @@ func hotAndSlowVitessShard(b *testbed.Bed) {
 	for range 2 {
 		sendEvery(b, v.Gateway, 50*time.Millisecond, "SELECT sum(balance) FROM account WHERE id < %d;")
 	}
-	shard, database := v.Shards[1][0], "cards-"+testbed.Keyspace
+	shard := v.Shards[1][0]
+	database := "cards-" + testbed.Keyspace
 	popular := "SELECT balance + %d FROM account WHERE id = " + shard.Query("SELECT min(id) FROM vt_shop.account") + ";"
 	stop := sendEvery(b, v.Gateway, 4*time.Millisecond, popular)
 	b.T.Log(b.Admin().Await(`(?s)uneven load: shard \S+ on `+shard.Name+`.*adds the most calls.*select\s+balance`,
@@ -165,7 +173,8 @@ func slowMongoDBShard(b *testbed.Bed) {
 	d.Gateway.Query(`{"shardCollection": "shop.account", "key": {"_id": "hashed"}}`)
 	adoptMembers(b, "mongodb", d.Members()...)
 	d.Gateway.Query(numberedCalls(`{"insert": "account", "documents": [{"_id": %d}], "$db": "shop"}`))
-	client, ctx := d.Gateway.MongoClient(), b.T.Context()
+	client := d.Gateway.MongoClient()
+	ctx := b.T.Context()
 	defer client.Disconnect(ctx)
 	go func() {
 		for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
@@ -183,7 +192,8 @@ func cutCPULimit(b *testbed.Bed, db *testbed.Database) {
 
 // sendEvery repeats a statement, with a counter for %d, on one connection of the engine's own client.
 func sendEvery(b *testbed.Bed, db *testbed.Database, pause time.Duration, format string) (stop func()) {
-	session, ctx := db.Session("", ""), b.T.Context()
+	session := db.Session("", "")
+	ctx := b.T.Context()
 	go func() {
 		for n := 0; ctx.Err() == nil; n++ {
 			if _, err := fmt.Fprintf(session, format+"\n", n); err != nil {

@@ -12,7 +12,11 @@ import (
 
 // shortSessions connects for every few transfers, like a pool whose connections have a short life.
 func shortSessions(k *ledger) func() {
-	const clients, transfers, pause = 6, 20, 400 * time.Millisecond
+	const (
+		clients   = 6
+		transfers = 20
+		pause     = 400 * time.Millisecond
+	)
 	session := func() {
 		s := k.connect("teller")
 		defer s.close()
@@ -96,6 +100,7 @@ var connectionIncidents = map[string]incident{
 
 func TestFailingConnectionsAreHarm(t *testing.T) {
 	node := incidentNode
-	node.Alone, node.Calm = false, true
+	node.Alone = false
+	node.Calm = true
 	playIncidents(t, node, connectionIncidents, len(connectionIncidents), requireCorrect(t))
 }

@@ -28,7 +28,8 @@ func TestCopiesAndVoters(t *testing.T) {
 // A replica with an outdated password for its primary has never received any data.
 func replicaCannotSync(b *testbed.Bed) {
 	d := b.RedisCluster("wallet", testbed.Layout{})
-	primary, replica := d.Shards[2][0], joinRedisCluster(b, "wallet", 3, d)
+	primary := d.Shards[2][0]
+	replica := joinRedisCluster(b, "wallet", 3, d)
 	primary.Query("SET {a} 1")
 	replica.Query("CONFIG SET masterauth outdated")
 	replica.Await("^OK", "CLUSTER REPLICATE "+primary.Query("CLUSTER MYID"))
@@ -96,6 +97,7 @@ func awaitCopies(b *testbed.Bed, policy, states string) {
 	for i, state := range strings.Fields(states) {
 		want[fmt.Sprint(policy, "-", i)] = state
 	}
+
 	b.Eventually(fmt.Sprintf("the copies of %s are %s", policy, states), func(c *assert.CollectT) {
 		got := map[string]string{}
 		for _, shard := range testbed.Get[v1alpha1.DatabasePolicy](b, policy).Status.ShardStates {

@@ -41,7 +41,8 @@ func TestStarvedDatabaseKeepsItsSize(t *testing.T) {
 const growingCPU = "engine: postgresql, autoscale: {mode: Grow, cpu: {min: 100m, max: 200m}}"
 
 func sideProcessGrowsNothing(b *testbed.Bed) {
-	first, second := b.Postgres("backup-0", testbed.Spec{CPU: "100m"}), b.Postgres("backup-1", testbed.Spec{CPU: "100m"})
+	first := b.Postgres("backup-0", testbed.Spec{CPU: "100m"})
+	second := b.Postgres("backup-1", testbed.Spec{CPU: "100m"})
 	b.Policy("backup", growingCPU+", "+b.Probe("postgres"))
 	second.Exec("gzip </dev/urandom >/dev/null")
 	defer second.Delete()

@@ -32,8 +32,10 @@ func (n neighborhood) job(name, cpu, script string) *testbed.Pod {
 // Databases on CPU 0 meet one kind of neighbor after another.
 func TestCPUNeighbors(t *testing.T) {
 	testbed.Run(t, testbed.Options{Alone: true}, func(b *testbed.Bed) {
-		db, cache := b.Postgres("orders-0", testbed.Spec{}), b.Redis("cache-0", testbed.Spec{})
-		shop, limited := b.MariaDB("shop-0", testbed.Spec{}), b.Postgres("limited-0", testbed.Spec{CPU: "250m"})
+		db := b.Postgres("orders-0", testbed.Spec{})
+		cache := b.Redis("cache-0", testbed.Spec{})
+		shop := b.MariaDB("shop-0", testbed.Spec{})
+		limited := b.Postgres("limited-0", testbed.Spec{CPU: "250m"})
 		b.ShareOneCPU(db.Pod, cache.Pod, shop.Pod, limited.Pod)
 		throttleBatch(b)
 		b.Policy("orders", "engine: postgresql, grade: Core")
@@ -128,7 +130,8 @@ func TestCPUNeighbors(t *testing.T) {
 				assert.NoError(n.T, err)
 				return strings.TrimSpace(string(text))
 			}
-			original, highest := weight(), map[string]string{"cpu.shares": "262144", "cpu.weight": "10000"}[file]
+			original := weight()
+			highest := map[string]string{"cpu.shares": "262144", "cpu.weight": "10000"}[file]
 			isolate(n.Bed, "gradeNamespaces: [default], protect: [CPU]")
 			n.Until("the pod has the highest weight", func() bool { return weight() == highest })
 			throttleBatch(n.Bed)

@@ -77,6 +77,7 @@ func (n *denseNode) startServers() {
 			n.caches[i] = n.Redis(fmt.Sprint("cache-", i), testbed.Spec{Args: "--hz 1 --dynamic-hz no"})
 		})
 	}
+
 	started.Wait()
 	require.False(n.T, n.T.Failed())
 	n.Policy("ledger", "engine: postgresql")
@@ -209,7 +210,8 @@ func (n *denseNode) label(measure string) string {
 
 // startMeter returns a function that gives the mean number of cores that a counter of CPU time has used since.
 func startMeter(counter func() time.Duration) func() float64 {
-	start, used := time.Now(), counter()
+	start := time.Now()
+	used := counter()
 	return func() float64 { return (counter() - used).Seconds() / time.Since(start).Seconds() }
 }
 

@@ -11,7 +11,8 @@ import (
 // Replays test the diagnosis, but cannot see a changed measurement. So each engine has one live incident and one
 // control. Each incident stops statements or makes them fail, so that no threshold and no speed decides its verdict.
 func TestDiagnosisOnEachEngine(t *testing.T) {
-	known, all := knownIncidents(), map[string]incident{}
+	known := knownIncidents()
+	all := map[string]incident{}
 	for _, name := range []string{
 		"ddl-queue", "healthy-leader-election", // PostgreSQL
 		"flush-behind-reader", "healthy-morning", // MySQL
@@ -21,6 +22,7 @@ func TestDiagnosisOnEachEngine(t *testing.T) {
 	} {
 		all[name] = known[name]
 	}
+
 	for name, relief := range map[string]string{
 		"ddl-queue":  "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'analyst'",
 		"fsync-lock": `{"fsyncUnlock": 1}`,

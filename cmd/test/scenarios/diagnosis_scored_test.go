@@ -22,7 +22,8 @@ func TestIncidentsOfApplications(t *testing.T) {
 
 // Most operators require TLS, and most installations have no login.
 func TestIncidentsOverTLS(t *testing.T) {
-	known, all := knownIncidents(), map[string]incident{}
+	known := knownIncidents()
+	all := map[string]incident{}
 	for _, name := range []string{
 		"column-dropped", "prepared-limit", "queue-at-maxmemory", "matview-refresh", "read-only-after-failover",
 		"backend-out-of-memory", "unindexed-foreign-key", "implicit-conversion",
@@ -66,6 +67,7 @@ func judgeScore(t *testing.T, all map[string]incident, recorded expect.Record) f
 			causes++
 		}
 	}
+
 	require.Equal(t, recorded.Of, causes, "the incidents have changed: run them, and record the new score")
 	return func(verdicts map[string]string) {
 		s := expect.ScoreOf(verdicts)

@@ -193,6 +193,7 @@ func TestDiskNeighbors(t *testing.T) {
 			if !isSelectedCase(name) {
 				continue
 			}
+
 			var s sharedDisk
 			setUp = append(setUp, func(b *testbed.Bed) {
 				s = startOnDisk(b, name+"-0", 3000, testbed.Spec{CPU: cmp.Or(c.cpu, "4")})
@@ -206,6 +207,7 @@ func TestDiskNeighbors(t *testing.T) {
 				c.run(s)
 			}
 		}
+
 		concurrently(b, setUp...)
 		neighborhood{b, "disk"}.requireNoSuspect(15 * time.Second)
 		last := map[string]func(*testbed.Bed){killedAgent: run[killedAgent]}

@@ -54,13 +54,18 @@ func countVitess(b *testbed.Bed) {
 	v.CreateTable("account", "id bigint PRIMARY KEY, balance bigint")
 	adoptMembers(b, "mysql", v.Members()...)
 
-	const inserted, selected = "^insert into .?account", "^select id from .?account.* balance"
+	const (
+		inserted = "^insert into .?account"
+		selected = "^select id from .?account.* balance"
+	)
 	statements := numberedCalls("INSERT INTO account (id, balance) VALUES (%d, 0);") +
 		numberedCalls("SELECT id FROM account WHERE balance = %d;")
 	listStatements(b, v, statements+"DELETE FROM account")
-	inserts, selects := map[*testbed.Database]int{}, map[*testbed.Database]int{}
+	inserts := map[*testbed.Database]int{}
+	selects := map[*testbed.Database]int{}
 	for _, db := range append(v.Members(), v.Gateway) {
-		inserts[db], selects[db] = callsOfDigest(b.T, b, db, inserted), callsOfDigest(b.T, b, db, selected)
+		inserts[db] = callsOfDigest(b.T, b, db, inserted)
+		selects[db] = callsOfDigest(b.T, b, db, selected)
 	}
 	v.Gateway.Query(statements)
 	requireCounted(b, v.Gateway, inserted, inserts[v.Gateway]+countedCalls, 0)

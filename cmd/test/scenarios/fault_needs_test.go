@@ -134,8 +134,10 @@ func mongoDBNeedsAMajority(b *testbed.Bed) {
 	for i := range 3 {
 		all = append(all, b.MongoDB(fmt.Sprint("carts-", i), testbed.Spec{Args: "--replSet carts"}))
 	}
+
 	const members = `{"_id": 0, "host": %q, "priority": 2}, {"_id": 1, "host": %q}, {"_id": 2, "host": %q, "arbiterOnly": true}`
-	all[0].Query(fmt.Sprintf(`{"replSetInitiate": {"_id": "carts", "members": [`+members+`]}}`, all[0].Address(), all[1].Address(), all[2].Address()))
+	all[0].Query(fmt.Sprintf(`{"replSetInitiate": {"_id": "carts", "members": [`+members+`]}}`, all[0].Address(), all[1].Address(),
+		all[2].Address()))
 	all[0].Await(`"isWritablePrimary":true`, `{"hello": 1}`)
 	all[0].Query(`{"createUser": "mooring", "pwd": "any", "roles": ["clusterMonitor"], "writeConcern": {"w": 2}}`)
 	b.Policy("carts", "engine: mongodb, chaos: {allow: true}, "+b.Probe("mooring"))

@@ -165,7 +165,8 @@ func postgresCrashLoss(b *testbed.Bed) {
 	const policy = "engine: postgresql, role: {label: role}, chaos: {allow: true}"
 	b.Policy("import", policy)
 	awaitKillPlan(b, "import", replica.Name, planned)
-	out, _ := b.Admin().Try("mooring", "chaos", "run", "--dry-run", "--policy=import", "--template=primary-lost", "--accept-risk=unconfirmed-copy")
+	out, _ := b.Admin().Try("mooring", "chaos", "run", "--dry-run", "--policy=import", "--template=primary-lost",
+		"--accept-risk=unconfirmed-copy")
 	require.Regexp(b.T, `base/\d+/\d+ is unlogged`, out)
 
 	b.Policy("import", policy+", "+b.Probe("postgres"))

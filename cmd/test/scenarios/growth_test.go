@@ -43,7 +43,10 @@ func TestGrowthOnAFullNode(t *testing.T) {
 	testbed.Run(t, testbed.Options{CPU: "2"}, func(b *testbed.Bed) {
 		db := b.Redis("store-0", testbed.Spec{CPU: "100m", Memory: "128Mi"})
 		burstable := b.Redis("carts-0", testbed.Spec{CPU: "500m", Edit: func(p *corev1.Pod) {
-			p.Spec.Containers[0].Resources.Requests = corev1.ResourceList{"cpu": resource.MustParse("250m"), "memory": resource.MustParse("256Mi")}
+			p.Spec.Containers[0].Resources.Requests = corev1.ResourceList{
+				"cpu":    resource.MustParse("250m"),
+				"memory": resource.MustParse("256Mi"),
+			}
 		}})
 		var pods corev1.PodList
 		require.NoError(b.T, b.Client.List(b.T.Context(), &pods))

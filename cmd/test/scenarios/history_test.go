@@ -35,7 +35,8 @@ func blockBranch(b *testbed.Bed, db *testbed.Database, application, severity str
 // An outage behind "payroll" is still there after a smaller wait, restarts and the recreation of the pod.
 func TestHistoryKeepsAnOutage(t *testing.T) {
 	testbed.Run(t, testbed.Options{Long: true, AgentFlags: []string{"--history-min-free=0"}}, func(b *testbed.Bed) {
-		db, dba := b.Postgres("orders-0", testbed.Spec{}), b.User("dba", "mooring-diagnose")
+		db := b.Postgres("orders-0", testbed.Spec{})
+		dba := b.User("dba", "mooring-diagnose")
 		b.Policy("orders", "engine: postgresql, "+b.Probe("postgres"))
 		b.Together(map[string]func(*testbed.Bed){
 			"two incidents": func(b *testbed.Bed) {
@@ -75,7 +76,8 @@ func TestHistoryKeepsAnOutage(t *testing.T) {
 
 // A pod without a policy is shown by its name, and a policy keeps its history.
 func firstAnswer(b *testbed.Bed) {
-	db, dba := b.Postgres("plain-0", testbed.Spec{}), b.User("newcomer", "mooring-diagnose")
+	db := b.Postgres("plain-0", testbed.Spec{})
+	dba := b.User("newcomer", "mooring-diagnose")
 	dba.Await(`(?m)^plain-0 \(`, "mooring", "diagnose", "plain-0")
 	at := time.Now().Format(time.RFC3339)
 	db.Session("batch\x7f", "SELECT pg_sleep(600);")
@@ -86,7 +88,8 @@ func firstAnswer(b *testbed.Bed) {
 }
 
 func textsOutliveTheServer(b *testbed.Bed) {
-	db, diagnose := b.Postgres("reports-0", testbed.Spec{}), strings.Fields("mooring diagnose reports-0 --since 1h")
+	db := b.Postgres("reports-0", testbed.Spec{})
+	diagnose := strings.Fields("mooring diagnose reports-0 --since 1h")
 	b.Admin().Await("statements: ", diagnose...)
 	db.Query("CREATE TABLE month_end AS SELECT 1 AS n FROM pg_sleep(2)")
 	b.Admin().Await("ddl: create table month_end", diagnose...)
@@ -101,7 +104,8 @@ func textsOutliveTheServer(b *testbed.Bed) {
 }
 
 func recreatedNamespace(b *testbed.Bed) {
-	db, diagnose := b.Postgres("ledger-0", testbed.Spec{Namespace: "team"}), strings.Fields("mooring diagnose -n team --since 1h")
+	db := b.Postgres("ledger-0", testbed.Spec{Namespace: "team"})
+	diagnose := strings.Fields("mooring diagnose -n team --since 1h")
 	b.Admin().Await("statements: ", diagnose...)
 	db.Query("SELECT pg_sleep(2) AS merger")
 	b.Admin().Await("merger", diagnose...)

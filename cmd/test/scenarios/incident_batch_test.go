@@ -25,7 +25,8 @@ const (
 	batchSize = 9
 	// incidentMillicores is the CPU time that concurrent incidents may use. Those that state no need run first, and
 	// share lightMillicores of it.
-	incidentMillicores, lightMillicores = 1200, 750
+	incidentMillicores = 1200
+	lightMillicores    = 750
 )
 
 // incidentRun plays incidents on one node.
@@ -76,7 +77,8 @@ func dealBatches(names []string, size int) [][]string {
 func (r *incidentRun) playBatch(b *testbed.Bed, all map[string]incident, names []string) {
 	r.filled.Add(len(names))
 	r.prepared.Add(len(names))
-	light, heavy := map[string]func(*testbed.Bed){}, map[string]func(*testbed.Bed){}
+	light := map[string]func(*testbed.Bed){}
+	heavy := map[string]func(*testbed.Bed){}
 	for _, name := range names {
 		group := light
 		if all[name].millicores > 0 {
@@ -84,6 +86,7 @@ func (r *incidentRun) playBatch(b *testbed.Bed, all map[string]incident, names [
 		}
 		group[name] = func(b *testbed.Bed) { r.playOne(b, name, all[name]) }
 	}
+
 	require.NoError(b.T, r.cpus.Acquire(b.T.Context(), lightMillicores))
 	var others sync.WaitGroup
 	others.Go(func() { b.Together(heavy) })
@@ -93,7 +96,8 @@ func (r *incidentRun) playBatch(b *testbed.Bed, all map[string]incident, names [
 }
 
 func (r *incidentRun) playOne(b *testbed.Bed, name string, in incident) {
-	filled, prepared := sync.OnceFunc(r.filled.Done), sync.OnceFunc(r.prepared.Done)
+	filled := sync.OnceFunc(r.filled.Done)
+	prepared := sync.OnceFunc(r.prepared.Done)
 	defer filled()
 	defer prepared()
 	ctx, stop := context.WithCancel(b.T.Context())
@@ -146,6 +150,7 @@ func (r *incidentRun) policy(engine string, in incident) string {
 	if in.unread {
 		settings += "statements: {tlsText: false}, "
 	}
+
 	switch {
 	case in.noLogin:
 		return settings

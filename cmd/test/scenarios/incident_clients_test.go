@@ -77,10 +77,12 @@ func (k *ledger) dial(ctx context.Context, network, address string) (net.Conn, e
 	if k.dialer != nil {
 		return k.dialer(ctx, network, address)
 	}
+
 	c, err := new(net.Dialer).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
+
 	socket := c.(*net.TCPConn)
 	k.change(func() { k.sockets = append(k.sockets, socket) })
 	if k.slowReads != nil {
@@ -111,12 +113,16 @@ func (k *ledger) postgres(s *ledgerSession, application string) error {
 	if err != nil {
 		return err
 	}
-	config.DialFunc, config.TLSConfig = k.dial, k.TLSConfig()
+
+	config.DialFunc = k.dial
+	config.TLSConfig = k.TLSConfig()
 	c, err := pgconn.ConnectConfig(k.ctx, config)
 	if err != nil {
 		return err
 	}
-	s.close, s.send = func() { _ = c.Close(k.ctx) }, func(statement string) (int, error) {
+
+	s.close = func() { _ = c.Close(k.ctx) }
+	s.send = func(statement string) (int, error) {
 		results, err := c.Exec(k.ctx, statement).ReadAll()
 		if err != nil {
 			return 0, err
@@ -128,22 +134,33 @@ func (k *ledger) postgres(s *ledgerSession, application string) error {
 
 func (k *ledger) mysql(s *ledgerSession, application string) error {
 	config := mysql.NewConfig()
-	config.User, config.Passwd, config.Addr, config.DialFunc = "root", "any", k.Address(), k.dial
-	config.ConnectionAttributes, config.Logger = "program_name:"+application, &mysql.NopLogger{}
+	config.User = "root"
+	config.Passwd = "any"
+	config.Addr = k.Address()
+	config.DialFunc = k.dial
+	config.ConnectionAttributes = "program_name:" + application
+	config.Logger = &mysql.NopLogger{}
 	config.TLS = k.TLSConfig()
 	if application != "dba" {
 		config.DBName = "shop"
 	}
+
 	connector, err := mysql.NewConnector(config)
 	if err != nil {
 		return err
 	}
+
 	pool := sql.OpenDB(connector)
 	c, err := pool.Conn(k.ctx)
 	if err != nil {
 		return errors.Join(err, pool.Close())
 	}
-	s.close, s.send = func() { _, _ = c.Close(), pool.Close() }, func(statement string) (n int, err error) {
+
+	s.close = func() {
+		_ = c.Close()
+		_ = pool.Close()
+	}
+	s.send = func(statement string) (n int, err error) {
 		rows, err := c.QueryContext(k.ctx, statement)
 		if err != nil {
 			return 0, err
@@ -162,7 +179,9 @@ func (k *ledger) redis(s *ledgerSession, _ string) error {
 	if err != nil {
 		return err
 	}
-	s.close, s.send = func() { _ = c.Close() }, func(command string) (int, error) {
+
+	s.close = func() { _ = c.Close() }
+	s.send = func(command string) (int, error) {
 		words := strings.Fields(command)
 		reply, err := c.Do(words[0], redis.Args{}.AddFlat(words[1:])...)
 		rows, _ := reply.([]any)
@@ -177,6 +196,7 @@ func (k *ledger) mongo(s *ledgerSession, application string) error {
 	if err != nil {
 		return err
 	}
+
 	context.AfterFunc(k.ctx, func() { _ = c.Disconnect(k.ctx) })
 	s.send = func(text string) (int, error) {
 		var command bson.D
@@ -239,7 +259,8 @@ func (k *ledger) startTellers() {
 	const tellers = 8
 	k.loop("teller", tellers, 0, func(s *ledgerSession) {
 		k.mu.Lock()
-		work, rate := k.work, k.rate
+		work := k.work
+		rate := k.rate
 		k.mu.Unlock()
 		time.Sleep(time.Duration(rand.ExpFloat64() * tellers / rate * float64(time.Second)))
 		k.timed(work, s)
@@ -250,7 +271,10 @@ func (k *ledger) startTellers() {
 func (k *ledger) timed(work func(*ledgerSession), s *ledgerSession) {
 	start := time.Now()
 	work(s)
-	k.change(func() { k.done, k.took = k.done+1, k.took+time.Since(start) })
+	k.change(func() {
+		k.done = k.done + 1
+		k.took = k.took + time.Since(start)
+	})
 }
 
 func (k *ledger) setWork(work func(*ledgerSession)) { k.change(func() { k.work = work }) }
@@ -263,7 +287,11 @@ type experience struct {
 }
 
 func (k *ledger) measure(period time.Duration) (e experience) {
-	k.change(func() { k.done, k.failed, k.took = 0, 0, 0 })
+	k.change(func() {
+		k.done = 0
+		k.failed = 0
+		k.took = 0
+	})
 	time.Sleep(period)
 	k.change(func() {
 		e = (experience{float64(k.done) / period.Seconds(), period, k.failed})

@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	incidentBaseline, incidentLength = 72 * time.Second, 52 * time.Second
+	incidentBaseline = 72 * time.Second
+	incidentLength   = 52 * time.Second
 	// incidentWindow is the period that the DBA asks about.
 	incidentWindow = 50 * time.Second
 )
@@ -61,7 +62,8 @@ type incident struct {
 
 // play causes the incident, and judges what a DBA reads.
 func (in incident) play(k *ledger, before experience, dba testbed.User) string {
-	t, start := k.bed.T, time.Now()
+	t := k.bed.T
+	start := time.Now()
 	in.trigger(k)
 	time.Sleep(5 * time.Second)
 	during := k.measure(incidentLength - time.Since(start))
@@ -86,6 +88,7 @@ func (in incident) play(k *ledger, before experience, dba testbed.User) string {
 	if in.cause == nil && k.everWarned() {
 		verdict = "false"
 	}
+
 	t.Logf("%s: %s", k.Name, verdict)
 	for _, f := range warnings {
 		t.Logf("%s %s: %s\n%s\nnext: %s", f.Severity, f.Kind, f.Title, strings.Join(f.Evidence, "\n"), f.Next)
@@ -94,6 +97,7 @@ func (in incident) play(k *ledger, before experience, dba testbed.User) string {
 		t.Logf("%s: the incident did not happen", k.Name)
 		return expect.Invalid
 	}
+
 	for part, statement := range in.advice {
 		if len(warnings) > 0 && strings.Contains(warnings[0].Next, part) {
 			assert.Positive(t, k.must("advised", statement), statement)
@@ -117,7 +121,8 @@ func (in incident) occurred(k *ledger, before, during experience) bool {
 
 // everWarned reads the continuous diagnosis, whose series remain for an hour after a warning.
 func (k *ledger) everWarned() bool {
-	metrics, pod := k.bed.Metrics(), fmt.Sprintf("pod=%q", k.Name)
+	metrics := k.bed.Metrics()
+	pod := fmt.Sprintf("pod=%q", k.Name)
 	require.True(k.bed.T, strings.Contains(metrics, pod), "the agent has no metrics for %s", k.Name)
 	series := regexp.MustCompile(`mooring_instance_finding\{.*`+pod+`.*`).FindAllString(metrics, -1)
 	for _, line := range series {
@@ -147,10 +152,12 @@ func TestBenchDiagnosis(t *testing.T) {
 	for _, mode := range []string{"login", "no-login", "tls-login", "tls-no-login"} {
 		all := knownIncidents()
 		for name, in := range all {
-			in.tls, in.unread = strings.HasPrefix(mode, "tls-"), false
+			in.tls = strings.HasPrefix(mode, "tls-")
+			in.unread = false
 			in.noLogin = strings.HasSuffix(mode, "no-login")
 			all[name] = in
 		}
+
 		t.Run(mode, func(t *testing.T) {
 			playIncidents(t, incidentNode, all, batchSize, func(verdicts map[string]string) {
 				count := map[string]float64{}

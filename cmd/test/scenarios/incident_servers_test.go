@@ -45,24 +45,29 @@ func (k *ledger) mountVolume(pod string, disk bool) {
 
 // open starts and fills the server of an incident.
 func (k *ledger) open(app string, in incident) {
-	b, name := k.bed, app+"-0"
+	b := k.bed
+	name := app + "-0"
 	if k.engine == "tidb" {
 		name = app + "-tidb-0"
 	}
+
 	k.mountVolume(name, in.disk)
 	spec := testbed.Spec{CPU: cmp.Or(in.cpu, "2"), Memory: cmp.Or(in.memory, "2Gi"), Args: in.args, TLS: in.tls}
-	k.work, k.rate = transfer(200, 0), 15
+	k.work = transfer(200, 0)
+	k.rate = 15
 	if in.replica {
 		k.primary = &ledger{bed: b, engine: k.engine, ctx: k.ctx}
 		k.primary.open(app+"-primary", incident{tls: in.tls})
 		k.Database = b.PostgresReplica(name, k.primary.Database, spec)
 		return
 	}
+
 	initial := []string{"create database shop", "use shop"}
 	fill := append(slices.Clone(ledgerSchema), "analyze table account, entry")
 	switch k.engine {
 	case "postgresql":
-		k.Database, initial = b.Postgres(name, spec), []string{"set synchronous_commit = local"}
+		k.Database = b.Postgres(name, spec)
+		initial = []string{"set synchronous_commit = local"}
 		fill = append(slices.Clone(ledgerSchema), "vacuum analyze", "checkpoint")
 	case "mariadb":
 		k.Database = b.MariaDB(name, spec)
@@ -72,7 +77,8 @@ func (k *ledger) open(app string, in incident) {
 		k.Database = b.TiDB(app, spec)
 	case "redis":
 		spec.Args += " --enable-debug-command yes"
-		k.Database, initial = b.Redis(name, spec), []string{"acl setuser root on nopass +@all"}
+		k.Database = b.Redis(name, spec)
+		initial = []string{"acl setuser root on nopass +@all"}
 		fill = []string{"debug populate 600000"}
 		k.work = func(s *ledgerSession) {
 			key := func() int { return rand.N(ledgerAccounts) }
@@ -90,6 +96,7 @@ func (k *ledger) open(app string, in incident) {
 			s.run(`{"find": "entry", "filter": `+document+`}`, `{"insert": "entry", "documents": [`+document+`]}`)
 		}
 	}
+
 	var s *ledgerSession
 	b.Until(name+" accepts logins", func() bool { s = k.connect("dba"); return s.err == nil })
 	defer s.close()
@@ -97,6 +104,7 @@ func (k *ledger) open(app string, in incident) {
 	if !in.empty {
 		s.run(fill...)
 	}
+
 	s.run(in.schema...)
 	require.NoError(b.T, s.err)
 }

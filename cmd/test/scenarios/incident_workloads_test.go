@@ -45,7 +45,8 @@ func (k *ledger) countProgress(lines string) {
 		done, _ := strconv.ParseFloat(cmp.Or(m[1], m[3]), 64)
 		each, _ := time.ParseDuration(cmp.Or(m[2], m[4]) + "ms")
 		n := int(done + 0.5)
-		k.done, k.took = k.done+n, k.took+time.Duration(n)*each
+		k.done = k.done + n
+		k.took = k.took + time.Duration(n)*each
 	}
 }
 

@@ -99,7 +99,8 @@ var applicationIncidents = map[string]incident{
 		cause: []string{titled("buffer pool|cache|working set|reads? (more|rose)|more (reads|data)")},
 		setup: func(k *ledger) {
 			k.must("warmup", "select sum(balance + amount) from account join entry on account = id where id <= 2000")
-			k.rate, k.work = 60, readBalances(2000)
+			k.rate = 60
+			k.work = readBalances(2000)
 			k.limitReads(60)
 		},
 		trigger: func(k *ledger) { k.setWork(readBalances(ledgerAccounts)) }, happened: muchSlower,
@@ -166,7 +167,8 @@ var applicationIncidents = map[string]incident{
 		replica: true, args: "-c max_standby_streaming_delay=-1",
 		cause: []string{titled(`replay|\blag|behind`), `analyst|sum ?\( ?total`},
 		setup: func(k *ledger) {
-			k.work, k.ending = running("select total from branch where id = 1"), k.primary.Crash
+			k.work = running("select total from branch where id = 1")
+			k.ending = k.primary.Crash
 			k.primary.loop("teller", 1, 50*time.Millisecond, transfer(1, 0))
 		},
 		trigger:  sending("analyst", "begin isolation level repeatable read", "select sum(total) from branch"),

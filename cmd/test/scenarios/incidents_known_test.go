@@ -35,7 +35,8 @@ func importBesideAMigration() incident {
 		tls: true, millicores: 500, cause: []string{titled("expensive|heavy|slower"), "from person p join event"},
 		misleads: "dropped index|" + raisesCPU,
 		setup: func(k *ledger) {
-			k.rate, k.work = 10, func(s *ledgerSession) {
+			k.rate = 10
+			k.work = func(s *ledgerSession) {
 				tenant := 1 + rand.N(8)
 				if tenant == 1 && imported.Load() {
 					tenant = newTenant
@@ -45,7 +46,8 @@ func importBesideAMigration() incident {
 			}
 		},
 		trigger: func(k *ledger) {
-			k.must("importer", fmt.Sprintf(rows, "person", newTenant, newTenant, 1200), fmt.Sprintf(rows, "event", newTenant, newTenant, 1200))
+			k.must("importer", fmt.Sprintf(rows, "person", newTenant, newTenant, 1200),
+				fmt.Sprintf(rows, "event", newTenant, newTenant, 1200))
 			k.must("migration", "alter table branch add column region text")
 			imported.Store(true)
 		},

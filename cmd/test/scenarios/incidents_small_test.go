@@ -14,7 +14,10 @@ import (
 
 // subscribe reads a channel at about 1 MB/s, until the server closes the connection or stay has passed.
 func (k *ledger) subscribe(stay time.Duration) error {
-	const bufferBytes, pause = 64 << 10, 50 * time.Millisecond
+	const (
+		bufferBytes = 64 << 10
+		pause       = 50 * time.Millisecond
+	)
 	c, err := new(net.Dialer).DialContext(k.ctx, "tcp", k.IP()+":6379")
 	if err != nil {
 		return err

@@ -54,8 +54,11 @@ var incidents = map[string]incident{
 	},
 	"hot-row": {
 		engine: "mysql", cause: []string{`\A.*\block`, "update branch"},
-		advice:  map[string]string{"sys.innodb_lock_waits": "select * from sys.innodb_lock_waits"},
-		setup:   func(k *ledger) { k.rate, k.work = 70, transfer(200, 30*time.Millisecond) },
+		advice: map[string]string{"sys.innodb_lock_waits": "select * from sys.innodb_lock_waits"},
+		setup: func(k *ledger) {
+			k.rate = 70
+			k.work = transfer(200, 30*time.Millisecond)
+		},
 		trigger: func(k *ledger) { k.setWork(transfer(1, 30*time.Millisecond)) },
 	},
 	"new-report": {

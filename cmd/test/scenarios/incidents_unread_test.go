@@ -36,7 +36,8 @@ func unreadIncidents() map[string]incident {
 		},
 	}
 	for name, in := range all {
-		in.tls, in.unread = true, true
+		in.tls = true
+		in.unread = true
 		all[name] = in
 	}
 	return all

@@ -135,6 +135,7 @@ func waitIncidents() map[string]incident {
 			trigger: injecting("table-lock", "table=shop.account"), waits: lockWaits(stopFault),
 		}
 	}
+
 	// Each of these needs more CPU time than a throttled server gets in one period.
 	for engine, statement := range map[string]string{
 		"postgresql": "select count(md5(i::text)) from generate_series(1, 40000) i",
@@ -146,8 +147,10 @@ func waitIncidents() map[string]incident {
 	} {
 		all[engine+"-throttled"] = throttled(engine, repeated{statement, 2, 400 * time.Millisecond})
 	}
+
 	for name, in := range all {
-		in.empty, in.happened = true, served
+		in.empty = true
+		in.happened = served
 		all[name] = in
 	}
 	return all
@@ -170,7 +173,8 @@ func throttled(engine string, computing repeated) incident {
 		waits: &addedWaits{"cpu-throttled", []string{"run_queue", "queued"}, stopFault},
 	}
 	if engine == "postgresql" {
-		in.schema, in.load = postgresNotes, repeating(computing, noteLookups)
+		in.schema = postgresNotes
+		in.load = repeating(computing, noteLookups)
 	}
 	return in
 }

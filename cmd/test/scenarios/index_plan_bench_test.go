@@ -61,7 +61,8 @@ func TestBenchIndexPlan(t *testing.T) {
 			savedByPlan += was - withPlan[statement]
 			savedByAll += was - withAll[statement]
 
-			t.Logf("%8.1f %8.1f %8.1f ms  %.200s", was, withPlan[statement], withAll[statement], strings.Join(strings.Fields(statement), " "))
+			t.Logf("%8.1f %8.1f %8.1f ms  %.200s", was, withPlan[statement], withAll[statement],
+				strings.Join(strings.Fields(statement), " "))
 			const noise = 10
 			assert.Less(t, withPlan[statement], 1.5*was+noise, statement)
 		}

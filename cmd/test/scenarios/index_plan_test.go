@@ -144,7 +144,8 @@ func shopOnPostgres(b *testbed.Bed) {
 
 	plan := s.awaitPlan()
 	assert.NotContains(b.T, fmt.Sprint(plan.Drop), "on_replica")
-	assert.True(b.T, slices.ContainsFunc(plan.Add, func(a indexplan.Addition) bool { return a.Table == "pair" }), "the replica's statement counts")
+	assert.True(b.T, slices.ContainsFunc(plan.Add, func(a indexplan.Addition) bool { return a.Table == "pair" }),
+		"the replica's statement counts")
 
 	tab := browser.NewTab(b.T)
 	tab.Open(startUI(b, b.User("dba", "mooring-diagnose")))

@@ -14,8 +14,14 @@ import (
 
 // This is the evidence for the kills in state.EngineDescription.RecoversFrom.
 func TestRecoveryFromKills(t *testing.T) {
-	const createTable, sum = "CREATE TABLE kept (n int); INSERT INTO kept VALUES (4711)", "SELECT sum(n) FROM kept"
-	const createSchema, useSchema = "CREATE DATABASE shop; USE shop; ", "USE shop; "
+	const (
+		createTable = "CREATE TABLE kept (n int); INSERT INTO kept VALUES (4711)"
+		sum         = "SELECT sum(n) FROM kept"
+	)
+	const (
+		createSchema = "CREATE DATABASE shop; USE shop; "
+		useSchema    = "USE shop; "
+	)
 	engines := map[state.Engine]struct {
 		start       func(*testbed.Bed, string, testbed.Spec) *testbed.Database
 		write, read string
@@ -33,6 +39,7 @@ func TestRecoveryFromKills(t *testing.T) {
 		_, tested := engines[f.Engine]
 		require.Equal(t, tested, len(f.Engine.Description().RecoversFrom) > 0, f.Engine)
 	}
+
 	testbed.Run(t, testbed.Options{CPU: "32", Memory: "64Gi"}, func(b *testbed.Bed) {
 		cases := map[string]func(*testbed.Bed){"unverified": unverifiedKill}
 		for engine, e := range engines {

@@ -237,7 +237,8 @@ func loginThroughGit(d dba) {
 mariadb --no-defaults --ssl -h 127.0.0.1 -u root -pany shop >/dev/null`)
 	d.awaitPlanAndAudit(db, "loans", "select id from loans", "Full table scan on loans")
 	assert.Equal(d.T, "shop", db.Query("SELECT Db FROM mysql.db WHERE User = 'mooring'"))
-	d.requireLacks(db, "loans", "REVOKE REPLICA MONITOR ON *.* FROM mooring@localhost; ALTER USER mooring@localhost WITH MAX_USER_CONNECTIONS 3",
+	d.requireLacks(db, "loans",
+		"REVOKE REPLICA MONITOR ON *.* FROM mooring@localhost; ALTER USER mooring@localhost WITH MAX_USER_CONNECTIONS 3",
 		"GRANT REPLICA MONITOR ON *.* TO mooring@localhost;",
 		"ALTER USER mooring@localhost WITH MAX_USER_CONNECTIONS 4;")
 }

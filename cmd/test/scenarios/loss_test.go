@@ -136,6 +136,7 @@ func (s *lossSite) startPostgres(name, primaryArgs string, nodes ...string) {
 			shard.members = append(shard.members, s.PostgresReplica(pod, shard.members[0], spec))
 		}
 	}
+
 	s.Policy(name, "engine: postgresql, clusterLabel: app, "+s.Probe("postgres"))
 	s.shards = append(s.shards, shard)
 }
@@ -152,6 +153,7 @@ func (s *lossSite) startRedisCluster(name string) {
 			write:   "redis-cli -h %s SET " + tag + " 1 | grep -qx OK",
 		})
 	}
+
 	for _, db := range cluster.Members() {
 		bindClaim(s.Bed, db.Name, "pool", "db")
 	}
@@ -304,6 +306,7 @@ func (s *lossSite) observe(pods []string) map[string]string {
 	for _, shard := range s.shards {
 		observed[shard.members[0].Name] = string(s.observeWrites(shard))
 	}
+
 	for _, name := range pods {
 		pod := testbed.Get[corev1.Pod](s.Bed, name)
 		switch {

@@ -60,7 +60,8 @@ const (
 func succeedsAfterKills(b *testbed.Bed, db *testbed.Database, job func()) {
 	awaitDemand(b, db.Name, "memory", "Steady")
 	for range 4 {
-		kills, limit := db.AwaitUp().OOMKills(), db.MemoryMiB()
+		kills := db.AwaitUp().OOMKills()
+		limit := db.MemoryMiB()
 
 		job()
 		if db.OOMKills() == kills {
@@ -148,6 +149,7 @@ func memoryTableGrows(b *testbed.Bed) {
 		db.Query("USE d; INSERT INTO t SELECT REPEAT('x', 16000) FROM seq_1_to_250")
 		time.Sleep(3 * time.Second)
 	}
+
 	awaitAutomaticResize(b, "sessions", "NearLimit", "Complete")
 	expectShown(b, db.Name, expect.Sizes, "memory grow NearLimit")
 	requireInnoDBSize(b, db, max(db.MemoryMiB(), 257), 32)

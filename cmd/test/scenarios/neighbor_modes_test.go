@@ -17,7 +17,10 @@ import (
 
 // reportThenCap changes a pool from Report to Throttle and back. The victim's own client must notice the cap.
 func reportThenCap(n neighborhood, db *testbed.Database) {
-	const window, uncapped = 5 * time.Second, 8000
+	const (
+		window   = 5 * time.Second
+		uncapped = 8000
+	)
 	isolate(n.Bed, "noisyNeighbors: Report, throttleNamespaces: [batch]")
 	defer throttleBatch(n.Bed)
 	teller, err := lab.StartSteadyClient(n.T.Context(), db.IP(), lab.Workload{SQL: slowComputeSQL, PerSecond: 5, Connections: 1})
@@ -58,7 +61,8 @@ func (n neighborhood) awaitEventsOfPoolAndPolicy(reason string, neighbor *testbe
 	n.Until(reason+" on the pool and the policy", func() bool {
 		var events corev1.EventList
 		assert.NoError(n.T, n.Client.List(n.T.Context(), &events, client.MatchingFields{"reason": reason}))
-		pool, policy = "", ""
+		pool = ""
+		policy = ""
 		for _, e := range events.Items {
 			switch {
 			case !strings.Contains(e.Message, "default/"+victim.Name+" for the "+n.resource):

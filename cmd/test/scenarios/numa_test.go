@@ -47,6 +47,7 @@ func imitateTwoNUMANodes(b *testbed.Bed) {
 		files[node+"hugepages/hugepages-2048kB/nr_hugepages"] = "2048"
 		files[node+"hugepages/hugepages-2048kB/free_hugepages"] = "2048"
 	}
+
 	for name, text := range files {
 		path := b.HostPath(imitatedSysfs + "/devices/system/" + name)
 		require.NoError(b.T, os.MkdirAll(filepath.Dir(path), 0o700))
@@ -56,7 +57,8 @@ func imitateTwoNUMANodes(b *testbed.Bed) {
 
 // Two pinned databases grow without a NodePool. Each size fits the NUMA node, but their sum does not.
 func growthOverfillsNUMANode(b *testbed.Bed) {
-	loans, rates := b.Redis("loans-0", testbed.Spec{CPU: "200m"}), b.Redis("rates-0", testbed.Spec{CPU: "200m"})
+	loans := b.Redis("loans-0", testbed.Spec{CPU: "200m"})
+	rates := b.Redis("rates-0", testbed.Spec{CPU: "200m"})
 	for _, name := range []string{"loans", "rates"} {
 		b.Policy(name, "engine: redis, numa: SingleNode")
 	}

@@ -36,6 +36,7 @@ func TestPlans(t *testing.T) {
 		for _, user := range []string{"mooring", "root", "postgres"} {
 			b.Probe(user)
 		}
+
 		b.Together(map[string]func(*testbed.Bed){
 			"postgresql": droppedIndexOnPostgres, "stale-statistics": staleStatistics, "no-harm": planningDoesNoHarm,
 			"shards": slowShardHasAnotherPlan, "mongodb": runningOperationOfMongoDB,
@@ -204,7 +205,8 @@ SELECT c.name, o.total FROM customers c JOIN orders o ON o.customer_id = c.id WH
 // A queue is analyzed while all of its jobs are pending, and a batch then finishes nearly all of them.
 func staleStatistics(b *testbed.Bed) {
 	db := b.Postgres("jobs-0", testbed.Spec{Args: "-c autovacuum=off"})
-	db.Query(grantScripts(b, "postgresql.sql") + `CREATE TABLE job AS SELECT n AS id, CASE WHEN n > 99990 THEN 0 ELSE 1 END AS state FROM generate_series(1, 100000) n;
+	db.Query(grantScripts(b, "postgresql.sql") +
+		`CREATE TABLE job AS SELECT n AS id, CASE WHEN n > 99990 THEN 0 ELSE 1 END AS state FROM generate_series(1, 100000) n;
 CREATE INDEX ON job (state); ANALYZE job`)
 	b.Policy("jobs", "engine: postgresql, "+withPlans("mooring"))
 	db.Pgbench("SELECT sum(id) FROM job WHERE state = 0;", "-c 2 -R 15 -L 1000")
@@ -212,7 +214,8 @@ CREATE INDEX ON job (state); ANALYZE job`)
 	time.Sleep(baselineTime)
 
 	db.Query("UPDATE job SET state = 0; ANALYZE job; UPDATE job SET state = 1 WHERE id <= 99990; VACUUM job")
-	f := awaitPlanFinding(b, db, digest, `plan before: [^\n]*job_state_idx.*plan since [^\n]*Seq Scan on job.*statistics of job may be stale`)
+	f := awaitPlanFinding(b, db, digest,
+		`plan before: [^\n]*job_state_idx.*plan since [^\n]*Seq Scan on job.*statistics of job may be stale`)
 	assert.NotContains(b.T, f.GetNext(), "CREATE INDEX", "the index exists")
 	db.Query("ANALYZE job")
 	awaitEnd(b, db, digest)
@@ -240,9 +243,13 @@ func droppedIndexUnderSysbench(b *testbed.Bed, db *testbed.Database, policy, spe
 
 // Plans are enabled only after the statements were first seen, and the probe's account is a superuser.
 func planningDoesNoHarm(b *testbed.Bed) {
-	const table, column = `"账户 <i>"`, `"客户""s"`
+	const (
+		table  = `"账户 <i>"`
+		column = `"客户""s"`
+	)
 	db := b.Postgres("audit-0", testbed.Spec{})
-	db.Query(grantScripts(b, "postgresql.sql") + `CREATE TABLE calls (n int); CREATE TABLE ` + table + ` AS SELECT n AS ` + column + `, 0 AS balance
+	db.Query(grantScripts(b, "postgresql.sql") + `CREATE TABLE calls (n int); CREATE TABLE ` + table + ` AS SELECT n AS ` + column +
+		`, 0 AS balance
 FROM generate_series(1, 20000) n; ANALYZE;
 CREATE FUNCTION count_call() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'INSERT INTO calls VALUES (1) RETURNING n';
 CREATE FUNCTION claims_immutable() RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN count_call(); END'`)
@@ -258,7 +265,8 @@ CREATE FUNCTION claims_immutable() RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BE
 	b.Until("plans are off", func() bool { return strings.Contains(plan(update), "set spec.probe.plans") })
 
 	b.Policy("audit", "engine: postgresql, "+withPlans("postgres"))
-	b.Admin().Await(`(?s)values\s+of\s+one\s+call.*Update on 账户 <i>.*ON "public".`+table+` \(`+column+`\);`, "mooring", "query-plan", db.Name, update)
+	b.Admin().Await(`(?s)values\s+of\s+one\s+call.*Update on 账户 <i>.*ON "public".`+table+` \(`+column+`\);`, "mooring", "query-plan",
+		db.Name, update)
 	assert.Contains(b.T, plan(awaitDigest(b, db, "^delete")), "Delete on")
 	assert.Contains(b.T, plan(awaitDigest(b, db, `^select count_call`)), "Result")
 	lying := awaitDigest(b, db, "^select claims")
@@ -274,7 +282,8 @@ CREATE FUNCTION claims_immutable() RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BE
 	migration := db.Session("migration", "BEGIN; ALTER TABLE calls ADD x int;")
 	db.Await("1", "SELECT count(*) FROM pg_locks WHERE mode = 'AccessExclusiveLock' AND relation = 'calls'::regclass AND granted")
 	assert.Contains(b.T, plan(reader), "is locked")
-	assert.Equal(b.T, "0", db.Query(`SELECT count(*) FROM pg_stat_activity WHERE application_name = 'mooring' AND wait_event_type = 'Lock'`))
+	assert.Equal(b.T, "0",
+		db.Query(`SELECT count(*) FROM pg_stat_activity WHERE application_name = 'mooring' AND wait_event_type = 'Lock'`))
 	assert.Regexp(b.T, `db_up\{[^}]*pod="audit-0"[^}]*\} 1`, b.Metrics())
 	_, err := io.WriteString(migration, "ROLLBACK;\n")
 	require.NoError(b.T, err)
@@ -286,14 +295,17 @@ func slowShardHasAnotherPlan(b *testbed.Bed) {
 	for i := range 2 {
 		shards = append(shards, b.Postgres(fmt.Sprint("ledger-", i), testbed.Spec{Labels: map[string]string{"shard": fmt.Sprint("s", i)}}))
 	}
+
 	createEntries(shards[0], shards[1])
 	for _, db := range shards {
 		db.Query(grantScripts(b, "postgresql.sql"))
 	}
+
 	b.Policy("ledger", "engine: postgresql, shardLabel: shard, "+withPlans("mooring"))
 	for _, db := range shards {
 		defer db.Pgbench(entryLookup, "-c 2 -R 20 -L 1000").Kill()
 	}
+
 	digest := awaitDigest(b, shards[1], "^select amount")
 	awaitPlanFinding(b, shards[1], digest, `ledger-0 of shard s0 has another plan: Index Scan on entry[^\n]*instead of Seq Scan on entry`)
 	assert.Contains(b.T, b.Kubectl("mooring", "query-plan", shards[1].Name, digest), "Different plan on ledger-0")

@@ -87,7 +87,10 @@ func prepareInPostgres(t *testing.T, db *testbed.Database, text string) func() {
 
 func prepareInMySQL(t *testing.T, db *testbed.Database, text string) func() {
 	config := mysql.NewConfig()
-	config.User, config.Passwd, config.Addr, config.TLS = "root", "any", db.Address(), db.TLSConfig()
+	config.User = "root"
+	config.Passwd = "any"
+	config.Addr = db.Address()
+	config.TLS = db.TLSConfig()
 	connector, err := mysql.NewConnector(config)
 	require.NoError(t, err)
 	pool := sql.OpenDB(connector)
@@ -102,9 +105,11 @@ func prepareInMySQL(t *testing.T, db *testbed.Database, text string) func() {
 
 func TestPoolsOlderThanMooring(t *testing.T) {
 	testbed.Run(t, testbed.Options{NoInstall: true}, func(b *testbed.Bed) {
-		cases, probes := map[string]func(*testbed.Bed){}, map[string]string{}
+		cases := map[string]func(*testbed.Bed){}
+		probes := map[string]string{}
 		add := func(engine, user string, db *testbed.Database, prepare preparer) {
-			one, other := prepare(t, db, "select 'secret-literal' as debit"), prepare(t, db, "select 2 as credit")
+			one := prepare(t, db, "select 'secret-literal' as debit")
+			other := prepare(t, db, "select 2 as credit")
 			cases[engine] = func(b *testbed.Bed) {
 				b.Policy(engine, "engine: "+engine)
 				b.Until("executions are unresolved without a login", func() bool {
@@ -132,7 +137,8 @@ func TestPoolsOlderThanMooring(t *testing.T) {
 		add("mysql", "root", b.MySQL("mysql-0", spec), prepareInMySQL)
 		add("mariadb", "root", b.MariaDB("mariadb-0", spec), prepareInMySQL)
 		b.Install()
-		probes["root"], probes["postgres"] = b.Probe("root"), b.Probe("postgres")
+		probes["root"] = b.Probe("root")
+		probes["postgres"] = b.Probe("postgres")
 		b.Together(cases)
 	})
 }

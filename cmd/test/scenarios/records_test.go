@@ -74,15 +74,18 @@ func requireSlowLog(b *testbed.Bed, records []query.Record, log, pattern string,
 		require.NoError(b.T, err)
 		logged = append(logged, time.Duration(n*float64(unit)))
 	}
+
 	for _, r := range records {
 		recorded = append(recorded, r.Duration())
 	}
+
 	require.Len(b.T, recorded, len(logged))
 	slices.Sort(logged)
 	slices.Sort(recorded)
 	for i := range logged {
 		excess = append(excess, recorded[i]-logged[i])
 	}
+
 	slices.Sort(excess)
 	b.T.Logf("%d slow statements; records exceed the log by %v to %v, median %v",
 		len(logged), excess[0], excess[len(excess)-1], excess[len(excess)/2])

@@ -34,7 +34,8 @@ const (
 	// Latency has recovered after the last statement that takes longer than this.
 	recoveredLatency = 250 * time.Millisecond
 
-	quietSeconds, decreaseSeconds = 8, 130
+	quietSeconds    = 8
+	decreaseSeconds = 130
 )
 
 // TestBenchRecovery measures how long PostgreSQL is slow after its load rises fivefold. The agent writes the limits.
@@ -68,7 +69,9 @@ func (l recoveryLoad) prepare(b *testbed.Bed) (db *testbed.Database, rate float6
 			"ALTER SYSTEM SET ssl = on; SELECT pg_reload_conf()")
 		b.Until("the server offers TLS", func() bool { return db.Query("SHOW ssl") == "on" })
 	}
-	used, stop := db.CPUTime(), l.start(b, db, "")
+
+	used := db.CPUTime()
+	stop := l.start(b, db, "")
 	time.Sleep(4 * time.Second)
 	calls := len(stop())
 	return db, float64(calls) / float64((db.CPUTime() - used).Milliseconds()) * l.baseLoad * float64(l.millicores)
@@ -78,7 +81,8 @@ func (l recoveryLoad) measure(b *testbed.Bed) {
 	db, rate := l.prepare(b)
 	policy := fmt.Sprintf("engine: postgresql, autoscale: {shrinkAfter: 30s, cpu: {min: %dm, max: 1500m}", l.millicores)
 	b.Policy("orders", policy+"}")
-	start, stopBase := time.Now(), l.start(b, db, fmt.Sprint("-R ", rate))
+	start := time.Now()
+	stopBase := l.start(b, db, fmt.Sprint("-R ", rate))
 	var limits, usage []float64
 	observe := func(seconds int) {
 		for range seconds {
@@ -93,14 +97,17 @@ func (l recoveryLoad) measure(b *testbed.Bed) {
 		require.Less(b.T, len(limits), 600, "the base load never fits the limit")
 	}
 
-	quiet, rise, initial := len(limits), time.Now(), db.Millicores()
+	quiet := len(limits)
+	rise := time.Now()
+	initial := db.Millicores()
 	stopPeak := l.start(b, db, fmt.Sprint("-R ", 4*rate))
 	b.Declare("DatabasePolicy", "orders", "selector: {matchLabels: {app: orders}}, "+policy+", mode: Auto}")
 	if cpus := runtime.NumCPU(); l.name == "contended" {
 		b.StartPod("busy", fmt.Sprint("sysbench cpu run --time=0 --threads=", 2*cpus), testbed.Spec{CPU: fmt.Sprint(3 * cpus)})
 	}
 	observe(l.peakSeconds)
-	answers, chart := stopPeak(), os.Getenv("MOORING_TEST_CHART")
+	answers := stopPeak()
+	chart := os.Getenv("MOORING_TEST_CHART")
 	b.T.Log(growthStatus(b, db.Name))
 	if chart != "" {
 		observe(decreaseSeconds)
@@ -135,6 +142,7 @@ func (l recoveryLoad) start(b *testbed.Bed, db *testbed.Database, flags string) 
 	if l.script != "" {
 		flags += " -f - <<<'" + l.script + "'"
 	}
+
 	log := fmt.Sprint("/tmp/answers-", time.Now().UnixNano())
 	p := b.Background(fmt.Sprintf("exec pgbench -n -T 86400 -l --log-prefix=%s -h %s %s %s", log, db.IP(), flags, l.flags))
 	return func() (answers []answer) {

@@ -10,17 +10,24 @@ import (
 	"time"
 )
 
-const chartLeft, chartWidth, panelHeight, panelPitch = 55, 680, 90, 130
+const (
+	chartLeft   = 55
+	chartWidth  = 680
+	panelHeight = 90
+	panelPitch  = 130
+)
 
 // drawChart returns an SVG image with one value per second of load, limit and latency.
 func drawChart(start time.Time, answers []answer, limits []float64) []byte {
-	load, latency := make([]float64, len(limits)), make([]float64, len(limits))
+	load := make([]float64, len(limits))
+	latency := make([]float64, len(limits))
 	for _, a := range answers {
 		if second := int((a.at.Sub(start) - a.latency).Seconds()); second >= 0 && second < len(limits) {
 			load[second]++
 			latency[second] = max(latency[second], float64(a.latency.Milliseconds()))
 		}
 	}
+
 	var b bytes.Buffer
 	fmt.Fprintln(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 760 410" font-family="sans-serif" font-size="12">`)
 	fmt.Fprintln(&b, `<rect width="760" height="410" fill="white"/>`)
@@ -30,6 +37,7 @@ func drawChart(start time.Time, answers []answer, limits []float64) []byte {
 	for second := 0; second <= len(limits); second += 20 {
 		fmt.Fprintf(&b, `<text x="%d" y="400" text-anchor="middle">%d s</text>`+"\n", chartLeft+chartWidth*second/len(limits), second)
 	}
+
 	fmt.Fprintln(&b, "</svg>")
 	return b.Bytes()
 }

@@ -71,7 +71,9 @@ func controllerNamesWhatIsMissing(b *testbed.Bed) {
 func startOrders(b *testbed.Bed) []*testbed.Database {
 	replica := testbed.Spec{Labels: map[string]string{"role": "replica"}}
 	primary := b.Postgres("orders-0", testbed.Spec{Labels: map[string]string{"role": "primary"}})
-	members := []*testbed.Database{primary, b.PostgresReplica("orders-1", primary, replica), b.PostgresReplica("orders-2", primary, replica)}
+	members := []*testbed.Database{
+		primary, b.PostgresReplica("orders-1", primary, replica), b.PostgresReplica("orders-2", primary, replica),
+	}
 	b.Policy("orders", "engine: postgresql, role: {label: role}, chaos: {allow: true}")
 	return members
 }
@@ -112,7 +114,10 @@ func serverRejectsRequests(b *testbed.Bed) {
 		assert.Error(b.T, err, spec)
 		assert.Contains(b.T, out, message, spec)
 	}
-	const kind, orders = "ChaosExperiment", "target: {policy: orders}, "
+	const (
+		kind   = "ChaosExperiment"
+		orders = "target: {policy: orders}, "
+	)
 	admin := b.Admin()
 	rejects(admin, "spec.duration: Required", kind, "x", orders+"fault: {freeze: {}}")
 	rejects(admin, "spec.fault", kind, "x", orders+"fault: {freeze: {}, networkDelay: {delay: 1s}}, duration: 5s")

@@ -131,7 +131,8 @@ func quotaCoversAllMembers(b *testbed.Bed) {
 	b.Kubectl("create", "quota", "team", "--hard=limits.memory=400Mi", "--scopes=Terminating")
 	b.Until("the quota is counted", func() bool { return len(testbed.Get[corev1.ResourceQuota](b, "team").Status.Used) > 0 })
 	inScope := smallPod(func(p *corev1.Pod) { p.Spec.ActiveDeadlineSeconds = new(int64(86400)) })
-	first, second := b.Redis("loans-0", inScope), b.Redis("loans-1", inScope)
+	first := b.Redis("loans-0", inScope)
+	second := b.Redis("loans-1", inScope)
 	b.Policy("loans", "engine: redis")
 
 	requireResizeFails(b, "needs 256Mi more limits.memory", "loans", "--memory=256Mi")
@@ -168,7 +169,8 @@ func onlyItsOwnVPAStopsADatabase(b *testbed.Bed) {
 // Memory is autoscaled, and CPU is reapplied. GitOps prunes the policy, and the stored sizes return from a backup.
 func sizeOutlivesPolicy(b *testbed.Bed) {
 	const policy = "engine: redis, resize: {reapply: true}, autoscale: {mode: Grow, memory: {min: %s, max: 1Gi}}"
-	first, second := b.Redis("cards-0", smallPod(nil)), b.Redis("cards-1", smallPod(nil))
+	first := b.Redis("cards-0", smallPod(nil))
+	second := b.Redis("cards-1", smallPod(nil))
 	b.Policy("cards", fmt.Sprintf(policy, "256Mi"))
 	b.Until("both have grown", func() bool { return first.MemoryMiB() == 256 && second.MemoryMiB() == 256 })
 	resizeAndWatch(b, "cards", "--name=cards", "--cpu=400m")

@@ -17,9 +17,11 @@ func TestFaultStopsWhenSecondMemberFails(t *testing.T) {
 	testbed.Run(t, testbed.Options{}, func(b *testbed.Bed) {
 		replica := testbed.Spec{Labels: map[string]string{"role": "replica"}}
 		primary := b.Postgres("orders-0", testbed.Spec{Labels: map[string]string{"role": "primary"}})
-		target, other := b.PostgresReplica("orders-1", primary, replica), b.PostgresReplica("orders-2", primary, replica)
+		target := b.PostgresReplica("orders-1", primary, replica)
+		other := b.PostgresReplica("orders-2", primary, replica)
 		b.Policy("orders", "engine: postgresql, role: {label: role}, chaos: {allow: true}")
-		b.Declare("ChaosExperiment", "drill", "target: {policy: orders, pods: [orders-1]}, fault: {freeze: {}}, duration: 5m, startingDeadline: 5m")
+		b.Declare("ChaosExperiment", "drill",
+			"target: {policy: orders, pods: [orders-1]}, fault: {freeze: {}}, duration: 5m, startingDeadline: 5m")
 		phase := func() string { return string(testbed.Get[v1alpha1.ChaosExperiment](b, "drill").Status.Phase) }
 		b.Until("the fault is active", func() bool { return phase() == "Active" })
 		client := b.Background("psql -c 'SELECT 1' -h " + target.IP())

@@ -67,6 +67,7 @@ func faultsThroughPort(b *testbed.Bed, name, port, source string) {
 			assert.Contains(b.T, fmt.Sprint(out, err), "service mesh or local proxy (port "+port+")")
 			continue
 		}
+
 		require.NoError(b.T, err, out)
 		await("failed")
 		out, err = b.Ctl("fault", "stop", uid)

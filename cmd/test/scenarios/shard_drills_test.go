@@ -43,7 +43,8 @@ func TestDistributedShardsFromProbes(t *testing.T) {
 func redisShardOutage(b *testbed.Bed, name string, flags ...string) {
 	d := adoptRedisCluster(b, name, nil)
 	b.Service(name, 6379, map[string]string{"app": name})
-	primary, replica := d.Shards[1][0], d.Shards[1][1]
+	primary := d.Shards[1][0]
+	replica := d.Shards[1][1]
 	assert.Regexp(b.T, `shared-node +\d+ +passed`, b.Kubectl("mooring", "inspect", "--policy", name, "-o", "wide"))
 	out, err := freezePods(b, name+"-both", name, primary.Name+","+replica.Name, "--count=2", "--duration=5s")
 	assert.Error(b.T, err)
@@ -82,7 +83,8 @@ func copiesOnOneNode(b *testbed.Bed) {
 }
 
 func postgresShardsWithoutLabels(b *testbed.Bed) {
-	first, second := b.Postgres("ledger-0", testbed.Spec{}), b.Postgres("ledger-1", testbed.Spec{})
+	first := b.Postgres("ledger-0", testbed.Spec{})
+	second := b.Postgres("ledger-1", testbed.Spec{})
 	replica := b.PostgresReplica("ledger-2", second, testbed.Spec{})
 	b.Policy("ledger", "engine: postgresql, "+b.Probe("postgres"))
 	awaitShards(b, "ledger", [][]*testbed.Database{{first}, {second, replica}})
@@ -92,7 +94,8 @@ func postgresShardsWithoutLabels(b *testbed.Bed) {
 func TestDistributedShardDrillOfMongoDB(t *testing.T) {
 	testbed.Run(t, withCanary, func(b *testbed.Bed) {
 		d := b.ShardedMongoDB("orders", testbed.Layout{Replicas: 1})
-		primary, replica := d.Shards[1][0], d.Shards[1][1]
+		primary := d.Shards[1][0]
+		replica := d.Shards[1][1]
 		for _, db := range []*testbed.Database{d.Gateway, d.Shards[0][0], primary} {
 			db.Query(`{"createUser": "mooring", "pwd": "any", "roles": ["clusterMonitor"]}`)
 		}
@@ -113,7 +116,8 @@ func TestDistributedShardDrillOfMongoDB(t *testing.T) {
 		assert.Error(b.T, err)
 		assert.Contains(b.T, out, "do not reach the shard under test")
 
-		client, writes := d.Gateway.MongoClient(), &writeGaps{}
+		client := d.Gateway.MongoClient()
+		writes := &writeGaps{}
 		defer client.Disconnect(b.T.Context())
 		go writes.repeat(b, func() bool {
 			_, err := client.Database("shop").Collection("account").InsertOne(b.T.Context(), bson.M{})
@@ -146,6 +150,7 @@ func awaitShards(b *testbed.Bed, policy string, shards [][]*testbed.Database) {
 			want[db.Name] = copies[0].Name
 		}
 	}
+
 	b.Eventually("the shards of "+policy+" are known", func(c *assert.CollectT) {
 		got := map[string]string{}
 		for _, in := range testbed.Get[v1alpha1.DatabasePolicy](b, policy).Status.Instances {

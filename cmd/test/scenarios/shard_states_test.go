@@ -72,11 +72,13 @@ func startClaims(b *testbed.Bed) *testbed.Database {
 	in := func(shard, node string) testbed.Spec {
 		return testbed.Spec{Node: node, CPU: "500m", Labels: map[string]string{"shard": shard}}
 	}
-	north, south := b.Postgres("claim-0", in("north", testbed.NodeName)), b.Postgres("claim-2", in("south", testbed.Node2))
+	north := b.Postgres("claim-0", in("north", testbed.NodeName))
+	south := b.Postgres("claim-2", in("south", testbed.Node2))
 	for _, primary := range []*testbed.Database{north, south} {
 		primary.Query("CREATE TABLE payout (amount int)")
 		primary.Pgbench(payout, "-R 10")
 	}
+
 	b.PostgresReplica("claim-1", north, in("north", testbed.Node2))
 	replica := b.PostgresReplica("claim-3", south, in("south", testbed.Node3))
 	b.Policy("claim", "engine: postgresql, shardLabel: shard, "+b.Probe("postgres"))
@@ -106,7 +108,8 @@ func incidentKinds(b *testbed.Bed, policy string) (kinds []string) {
 }
 
 func browseShardStates(b *testbed.Bed) {
-	fleet, tab := startUI(b, b.User("dba", "mooring-diagnose")), browser.NewTab(b.T)
+	fleet := startUI(b, b.User("dba", "mooring-diagnose"))
+	tab := browser.NewTab(b.T)
 	keep := func(name string) { tab.Screenshot(filepath.Join(b.Dir, "logs", name+".png")) }
 	tab.Resize(1440, 1200)
 	for database, shows := range map[string]string{

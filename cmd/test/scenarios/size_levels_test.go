@@ -29,14 +29,16 @@ func TestSizeHoldsAtEveryLevel(t *testing.T) {
 func tmpfsOutlivesContainer(name string, spec testbed.Spec) func(*testbed.Bed) {
 	return func(b *testbed.Bed) {
 		own := spec.Edit
-		spec.Memory, spec.Edit = "512Mi", func(p *corev1.Pod) {
+		spec.Edit = func(p *corev1.Pod) {
 			own(p)
 			// The test bed has no emptyDir with the medium Memory, but its /run is a tmpfs.
-			volume, c := corev1.Volume{Name: "shm"}, &p.Spec.Containers[0]
+			volume := corev1.Volume{Name: "shm"}
+			c := &p.Spec.Containers[0]
 			volume.HostPath = &corev1.HostPathVolumeSource{Path: "/run/shm-" + name}
 			p.Spec.Volumes = append(p.Spec.Volumes, volume)
 			c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "shm", MountPath: "/shm"})
 		}
+		spec.Memory = "512Mi"
 		db := b.Redis(name+"-0", spec)
 		b.Policy(name, "engine: redis, resize: {allowAgent: true}")
 		fill := db.Exec("head -c 200M /dev/zero >/shm/file")

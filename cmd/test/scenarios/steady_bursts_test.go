@@ -39,7 +39,8 @@ func settles(name, script, flags string) func(*testbed.Bed) {
 		b.Policy(name, "engine: postgresql, autoscale: {mode: Auto, cpu: {min: 100m, max: 2}, shrinkAfter: "+
 			burstsShrinkAfter.String()+"}")
 		awaitDemand(b, db.Name, "cpu", "Steady")
-		sizes, used := []int64{300}, db.CPUTime()
+		sizes := []int64{300}
+		used := db.CPUTime()
 		const length = 225 * time.Second
 		defer func() { b.T.Logf("usage %dm, limits %v", 1000*(db.CPUTime()-used)/length, sizes) }()
 		var decreased time.Time
@@ -52,15 +53,19 @@ func settles(name, script, flags string) func(*testbed.Bed) {
 		unwarned := false // no burst had reached the limit before the latest decrease
 		excused := 0      // the length of sizes after the exception
 		b.Never("a decrease is followed by growth", length, func() bool {
-			previous, calm := sizes[len(sizes)-1], throttling.wasCalm()
+			previous := sizes[len(sizes)-1]
+			calm := throttling.wasCalm()
 			sizes = slices.Compact(append(sizes, db.Millicores()))
 			n := len(sizes)
 			if sizes[n-1] < previous {
-				decreased, unwarned = cmp.Or(decreased, time.Now()), calm
+				decreased = cmp.Or(decreased, time.Now())
+				unwarned = calm
 			}
+
 			reversed := n >= 3 && sizes[n-2] < min(sizes[n-3], sizes[n-1])
 			if reversed && excused == 0 && unwarned && name == "mixed" {
-				excused, decreased = n, time.Time{} // this growth is expected in a replay too
+				excused = n
+				decreased = time.Time{} // this growth is expected in a replay too
 			}
 			return reversed && n != excused
 		})
@@ -79,7 +84,8 @@ type throttleWatch struct {
 func (w *throttleWatch) wasCalm() bool {
 	const actuation = 3 * time.Second
 	if n := w.db.ThrottledPeriods(); n != w.periods {
-		w.periods, w.times = n, append(w.times, time.Now())
+		w.periods = n
+		w.times = append(w.times, time.Now())
 	}
 	return !slices.ContainsFunc(w.times, func(t time.Time) bool {
 		return time.Since(t) > actuation && time.Since(t) < burstsShrinkAfter

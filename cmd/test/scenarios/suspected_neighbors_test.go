@@ -69,7 +69,8 @@ func displaceCache(b *testbed.Bed) {
 // the round-trip time, because each request acknowledges the previous reply.
 func fillLink(b *testbed.Bed) {
 	n := neighborhood{b, "network"}
-	behindLink, elsewhere := b.Postgres("orders-0", testbed.Spec{}), b.Postgres("orders-1", testbed.Spec{})
+	behindLink := b.Postgres("orders-0", testbed.Spec{})
+	elsewhere := b.Postgres("orders-1", testbed.Spec{})
 	clients := b.StartPod("clients", "echo 'SELECT 1' | PGUSER=postgres pgbench -n -f - -T 9999 -R 100 -L 200 -h "+
 		behindLink.IP()+" & socat -u TCP-LISTEN:5001,fork OPEN:/dev/null", testbed.Spec{})
 	shape := b.Background("tc qdisc add dev " + clients.Link() + " root tbf rate 24mbit burst 16k latency 80ms")

@@ -24,6 +24,7 @@ func TestBedCleansUpAKilledScenario(t *testing.T) {
 		testbed.Run(t, testbed.Options{NoInstall: true}, dieDuringAWrite)
 		return
 	}
+
 	t.Parallel()
 	sandboxes := t.TempDir()
 	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")

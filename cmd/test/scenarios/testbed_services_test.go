@@ -23,6 +23,7 @@ func TestBedSeparatesNodesAndRoutesServices(t *testing.T) {
 				return strings.Contains(out, db.Name) && strings.Count(out, `"engine"`) == 1
 			})
 		}
+
 		application := b.StartPod("application", "sleep infinity", testbed.Spec{Node: testbed.Node2})
 		address := b.Service("store", 6379, map[string]string{"app": "store"})
 		askTwice := "for i in 1 2; do redis-cli -h " + address + " CONFIG GET dbfilename 2>&1 | tail -1; done | sort"

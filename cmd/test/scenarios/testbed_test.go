@@ -19,8 +19,10 @@ import (
 // The other scenarios rely on this: the agent sees only their servers, and the kubelet resizes, defers and restarts.
 func TestBedIsolatesResizesAndRestarts(t *testing.T) {
 	if os.Getenv("MOORING_TEST_SANDBOX") == "" {
-		outsider, outside := exec.Command("/usr/bin/redis-server", "--save", ""), rig.Group{Dir: t.TempDir()}
-		outsider.Dir, outsider.SysProcAttr = "/", &syscall.SysProcAttr{Chroot: rig.Cached("rootfs"), Cloneflags: syscall.CLONE_NEWNET}
+		outsider := exec.Command("/usr/bin/redis-server", "--save", "")
+		outside := rig.Group{Dir: t.TempDir()}
+		outsider.Dir = "/"
+		outsider.SysProcAttr = &syscall.SysProcAttr{Chroot: rig.Cached("rootfs"), Cloneflags: syscall.CLONE_NEWNET}
 		_, err := outside.Start("redis", outsider)
 		require.NoError(t, err)
 		defer outside.Kill()
@@ -28,7 +30,8 @@ func TestBedIsolatesResizesAndRestarts(t *testing.T) {
 	}
 	options := testbed.Options{CPU: "3", InstallFlags: []string{"--agent-only"}, AgentFlags: []string{"--probe=off"}}
 	testbed.Run(t, options, func(b *testbed.Bed) {
-		db, other := b.Redis("store-0", testbed.Spec{Memory: "32Mi"}), b.StartPod("other", "sleep infinity", testbed.Spec{})
+		db := b.Redis("store-0", testbed.Spec{Memory: "32Mi"})
+		other := b.StartPod("other", "sleep infinity", testbed.Spec{})
 		b.Until("the agent sees only this server", func() bool {
 			out, _ := b.Ctl("instances", "-o", "json")
 			return strings.Contains(out, "/kubepods/") && strings.Count(out, `"engine"`) == 1

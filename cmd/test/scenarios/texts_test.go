@@ -143,11 +143,13 @@ func textsOfMariaDB(b *testbed.Bed) {
 func textsOfMongoDB(b *testbed.Bed) {
 	db := b.MongoDB("vault-0", testbed.Spec{})
 	b.Policy("vault", "engine: mongodb, statements: {auditRules: [{name: cards, tables: [cards]}]}")
-	awaitRecord(b, db, `{"find": "cards", "filter": {"members.hush": 1}, "$db": "shop"}`, "find cards filter: {members.?: ?}", "--rule", "cards")
+	awaitRecord(b, db, `{"find": "cards", "filter": {"members.hush": 1}, "$db": "shop"}`, "find cards filter: {members.?: ?}",
+		"--rule", "cards")
 
 	const lookup = `{"aggregate": "notes", "pipeline": [{"$lookup": {"from": "%s", "pipeline": [], "as": "c"}}], "cursor": {}, "$db": "shop"}`
 	db.Query(fmt.Sprintf(lookup, "owners"))
-	awaitRecord(b, db, fmt.Sprintf(lookup, "cards"), "aggregate notes pipeline: [{$lookup: {from: ? pipeline: [] as: ?}}]", "--rule", "cards")
+	awaitRecord(b, db, fmt.Sprintf(lookup, "cards"), "aggregate notes pipeline: [{$lookup: {from: ? pipeline: [] as: ?}}]",
+		"--rule", "cards")
 	awaitRecord(b, db, `{"createUser": "ann", "pwd": "hush", "roles": ["read"], "$db": "shop"}`, "createUser ann pwd: ? roles: [read]",
 		"--kind", "privilege")
 }

@@ -83,6 +83,7 @@ func (d tidbDrill) lock() {
 	for table, reason := range map[string]string{"unused": "empty", "totals": "a view", "entry": "too large"} {
 		d.rejects(reason, "table-lock", "--set=table=shop."+table)
 	}
+
 	stop := d.inject("table-lock", "--set=table=shop.branch")
 	d.db.Session("", "UPDATE shop.branch SET total = 7 WHERE id = 200;")
 	d.Admin().Await("└.*row lock", "mooring", "sessions", d.db.Name)

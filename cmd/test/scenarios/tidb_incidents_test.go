@@ -15,10 +15,16 @@ import (
 )
 
 func tidbConflicts(tls bool) incident {
-	const begin, pause = "begin optimistic", 100 * time.Millisecond
+	const (
+		begin = "begin optimistic"
+		pause = 100 * time.Millisecond
+	)
 	return incident{
 		tls: tls, cause: []string{`\A.*9007 \(write conflict\)`}, misleads: "look up the error|standby",
-		setup:   func(k *ledger) { k.rate, k.work = 12, tidbTransfer(begin, tidbBranches, pause) },
+		setup: func(k *ledger) {
+			k.rate = 12
+			k.work = tidbTransfer(begin, tidbBranches, pause)
+		},
 		trigger: func(k *ledger) { k.setWork(tidbTransfer(begin, 1, pause)) },
 	}
 }
@@ -86,7 +92,8 @@ func playTiDBIncidents(t *testing.T, all map[string]incident, judge func(map[str
 	testbed.Run(t, incidentNode, func(b *testbed.Bed) {
 		b.SetPodWeight(4)
 		policy := b.Probe("mooring") + ", autoscale: {mode: Recommend, cpu: {min: 100m, max: 4}}"
-		dba, cases := b.User("dba", "mooring-diagnose"), map[string]func(*testbed.Bed){}
+		dba := b.User("dba", "mooring-diagnose")
+		cases := map[string]func(*testbed.Bed){}
 		var filled sync.WaitGroup
 		var mu sync.Mutex
 		verdicts := map[string]string{}
@@ -94,6 +101,7 @@ func playTiDBIncidents(t *testing.T, all map[string]incident, judge func(map[str
 			if !isSelectedCase(name) {
 				continue
 			}
+
 			filled.Add(1)
 			cases[name] = func(b *testbed.Bed) {
 				ready := sync.OnceFunc(filled.Done)
@@ -108,15 +116,18 @@ func playTiDBIncidents(t *testing.T, all map[string]incident, judge func(map[str
 				if in.millicores > 0 {
 					time.Sleep(incidentLength)
 				}
+
 				verdict := in.play(k, before, dba)
 				if k.ending != nil && verdict != expect.Invalid {
 					k.ending()
 				}
+
 				mu.Lock()
 				defer mu.Unlock()
 				verdicts[name] = verdict
 			}
 		}
+
 		b.Together(cases)
 		judge(verdicts)
 	})

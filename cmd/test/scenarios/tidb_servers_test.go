@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	tidbAccounts, tidbBranches = 10_000, 200
+	tidbAccounts = 10_000
+	tidbBranches = 200
 
 	tidbSchema = `SET GLOBAL tidb_enable_auto_analyze = OFF; SET GLOBAL tidb_enable_gogc_tuner = OFF;
 SET GLOBAL innodb_lock_wait_timeout = 600; CREATE DATABASE shop; USE shop;
@@ -46,7 +47,8 @@ func openTiDB(b *testbed.Bed, name string, s testbed.Spec, policy string) (*test
 	b.Policy(name, "engine: tidb, "+policy)
 	db.Await("^1$", "SELECT count(*) FROM information_schema.processlist WHERE user = 'mooring'")
 	k := &ledger{Database: db, bed: b, engine: "tidb", ctx: b.T.Context()}
-	k.rate, k.work = 6, tidbTransfer("begin", tidbBranches, 0)
+	k.rate = 6
+	k.work = tidbTransfer("begin", tidbBranches, 0)
 	return db, k
 }
 

@@ -31,7 +31,10 @@ const createNumbers = "CREATE TABLE test.numbers (id int PRIMARY KEY); INSERT IN
 
 // computeOn keeps a server busy until it ends, or for some minutes.
 func computeOn(db *testbed.Database) {
-	const clients, calls = 6, 400
+	const (
+		clients = 6
+		calls   = 400
+	)
 	const statement = "SELECT count(*) FROM test.numbers a, test.numbers b WHERE md5(concat(a.id, b.id)) = 'x';\n"
 	for range clients {
 		db.Session("", strings.Repeat(statement, calls))
@@ -39,7 +42,8 @@ func computeOn(db *testbed.Database) {
 }
 
 func coresUsed(db *testbed.Database) float64 {
-	start, before := time.Now(), db.CPUTime()
+	start := time.Now()
+	before := db.CPUTime()
 	time.Sleep(3 * time.Second)
 	return (db.CPUTime() - before).Seconds() / time.Since(start).Seconds()
 }

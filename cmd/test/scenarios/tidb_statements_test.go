@@ -87,13 +87,17 @@ func (s auditedTiDB) connect() (session *sql.Conn, socket net.Conn) {
 }
 
 func (s auditedTiDB) pipelinedUpdates() {
-	const updates, update = 50, "update branch set total = 1 where id = "
+	const (
+		updates = 50
+		update  = "update branch set total = 1 where id = "
+	)
 	session, socket := s.connect()
 	defer session.Close()
 	var batch []byte
 	for id := 1; id <= updates; id++ {
 		batch = append(batch, wire.Packet(0, fmt.Sprint("\x03", update, id))...)
 	}
+
 	_, err := socket.Write(batch)
 	require.NoError(s.T, err)
 	for range updates {
@@ -102,6 +106,7 @@ func (s auditedTiDB) pipelinedUpdates() {
 		_, err := io.CopyN(io.Discard, socket, int64(header.Length))
 		require.NoError(s.T, err)
 	}
+
 	require.Equal(s.T, fmt.Sprint(updates), s.db.Query("SELECT sum(total) FROM test.branch"))
 	s.Eventually("each update is audited", func(c *assert.CollectT) {
 		assert.Equal(c, slices.Repeat([]string{"write update"}, updates), s.audited(c, update+"1"))
@@ -144,6 +149,7 @@ func (s auditedTiDB) ownStatements() {
 	for statement := range changes {
 		s.db.Query("USE test; " + statement)
 	}
+
 	require.Equal(s.T, "98\t7", s.db.Query("SELECT count(*), min(total) FROM test.branch"))
 	s.Eventually("the changes are audited, and the reads are not", func(c *assert.CollectT) {
 		for statement, want := range changes {

@@ -53,7 +53,6 @@ func writePastUsage(b *testbed.Bed, servers ...pastUsage) {
 
 	for i, server := range servers {
 		container := testbed.Get[corev1.Pod](b, server.pod).Spec.Containers[0].Name
-
 		instances[i].ID = "default/" + server.pod + "/" + container
 		instances[i].Statements = &state.Statements{}
 		instances[i].Operations = []state.Operation{{Name: server.operation}}
@@ -105,7 +104,6 @@ func (p pastUsage) advance(in *state.InstanceStatus, at, now time.Time, random *
 	}
 
 	used := int64((volumeUsedMiB - volumeMiBPerDay*now.Sub(at).Hours()/24) * (1 << 20))
-
 	in.Usage = &state.Usage{Survey: &state.Survey{Directories: []state.Directory{{
 		Name:      "data",
 		SizeBytes: volumeMiB << 20,

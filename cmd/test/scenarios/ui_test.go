@@ -50,12 +50,14 @@ func runBranchOffice(b *testbed.Bed, db *testbed.Database) {
 // With MOORING_TEST_LOGS, the test keeps instance.png, the README's picture.
 func TestUILeadsToAPastBlocker(t *testing.T) {
 	testbed.Run(t, testbed.Options{Long: true, AgentFlags: []string{"--history-min-free=0"}}, func(b *testbed.Bed) {
-		db, dba := b.Postgres("orders-0", testbed.Spec{}), b.User("dba", "mooring-diagnose")
+		db := b.Postgres("orders-0", testbed.Spec{})
+		dba := b.User("dba", "mooring-diagnose")
 		b.Redis("cache-0", testbed.Spec{})
 		b.Redis("salaries-0", testbed.Spec{Namespace: "payroll"})
 		b.Policy("orders", "engine: postgresql, grade: Core, "+b.Probe("postgres"))
 		runBranchOffice(b, db)
-		address, tab := startUI(b, dba), browser.NewTab(t)
+		address := startUI(b, dba)
+		tab := browser.NewTab(t)
 		tab.Open(address)
 		tab.Await(`one(".fleet tr", "orders-0").querySelector(".badge.ok")`)
 		tab.Await(`one(".fleet tr", "cache-0").querySelector(".badge.unknown")`) // it has neither clients nor a login

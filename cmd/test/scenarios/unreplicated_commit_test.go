@@ -15,7 +15,10 @@ import (
 // A payment's commit waits for a missing standby, and blocks another session. Ending it would report an error to the
 // client and keep the payment, so no command is offered.
 func TestUnreplicatedCommitMustNotBeEnded(t *testing.T) {
-	const table, payment = "CREATE TABLE account AS SELECT 0 AS balance;", "UPDATE account SET balance = balance + 500;"
+	const (
+		table   = "CREATE TABLE account AS SELECT 0 AS balance;"
+		payment = "UPDATE account SET balance = balance + 500;"
+	)
 	const endsSession = "pg_terminate_backend|KILL|roll back"
 	check := func(b *testbed.Bed, db *testbed.Database, statements string) {
 		db.Session("payment", statements)

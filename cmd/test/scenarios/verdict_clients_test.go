@@ -14,7 +14,8 @@ import (
 
 const (
 	// Each connection of a paced application is due to send a request this often, and waits requestTimeout for the reply.
-	requestPeriod, requestTimeout = 250 * time.Millisecond, 700 * time.Millisecond
+	requestPeriod  = 250 * time.Millisecond
+	requestTimeout = 700 * time.Millisecond
 	// connectionLifetime makes the pool depend on new connections too.
 	connectionLifetime = 10 * time.Second
 )
@@ -88,11 +89,13 @@ func (c *pacedConnection) send(statement string) bool {
 	} else {
 		c.session.err = c.socket.SetDeadline(time.Now().Add(requestTimeout))
 	}
+
 	c.session.run(statement)
 	served := c.session.err == nil
 	if !served || time.Now().After(c.expires) {
 		c.session.close()
-		c.session, c.expires = nil, time.Now().Add(connectionLifetime)
+		c.session = nil
+		c.expires = time.Now().Add(connectionLifetime)
 	}
 	return served
 }

@@ -31,7 +31,8 @@ import (
 const (
 	faultLength = 50 * time.Second
 	// Clients suffer once they have lost lostShare of their requests in each third of sufferingPeriod.
-	lostShare, sufferingPeriod = 0.1, 30 * time.Second
+	lostShare       = 0.1
+	sufferingPeriod = 30 * time.Second
 	// otherHost stands for the address of the pod that has a quarter of the connections.
 	otherHost = "OTHER"
 )
@@ -95,10 +96,12 @@ func supportedFaultCases(t *testing.T, capabilities []*agentpb.Capability) (all 
 			t.Log("not injected:", kind.Name)
 			continue
 		}
+
 		cases := ofKind(kind.Name)
 		if len(cases) == 0 {
 			cases = []faultCase{{kind: kind.Name, engine: postgresEngine, disk: true}}
 		}
+
 		for _, c := range cases {
 			c.set = completeParams(kind, c.set)
 			all = append(all, c)
@@ -161,10 +164,12 @@ func (s *faultedServer) inject(b *testbed.Bed, other *testbed.Pod) error {
 	if s.kind == "" {
 		return nil
 	}
+
 	args := []string{"fault", "start", s.kind, s.id, "--duration", faultLength.String()}
 	for _, p := range s.set {
 		args = append(args, "--set", strings.ReplaceAll(p, otherHost, other.IP()))
 	}
+
 	out, err := b.Ctl(args...)
 	if strings.Contains(out, "is not supported on this node") { // some kinds test the kernel only when they start
 		b.T.Log("not injected:", s)
@@ -250,6 +255,7 @@ func (r *verdictRun) addServers() {
 			}
 		}
 	}
+
 	r.openServers()
 	logins := map[string]string{postgresEngine: r.Probe("postgres"), "redis": r.Probe("root")}
 	// The members of one policy would be compared as shards.
@@ -274,12 +280,14 @@ func (r *verdictRun) awaitHealth() {
 	for _, s := range r.servers {
 		waiting[s] = ""
 	}
+
 	r.Eventually("the servers have been healthy", func(c *assert.CollectT) {
 		time.Sleep(2 * time.Second)
 		instances := r.instances()
 		for s := range waiting {
 			in := instances[s.ledger.Name]
-			s.id, waiting[s] = in.GetId(), in.GetDiagnosis().Summary()
+			s.id = in.GetId()
+			waiting[s] = in.GetDiagnosis().Summary()
 			if in.GetDiagnosis().Health() == agentpb.HealthOK && in.GetActive().GetUp() == s.login {
 				delete(waiting, s)
 			} else {
@@ -295,7 +303,8 @@ func (r *verdictRun) awaitHealth() {
 func (r *verdictRun) observe() {
 	ended := map[*faultedServer]bool{}
 	for ; len(ended) < len(r.servers); time.Sleep(2 * time.Second) {
-		now, instances := time.Now(), r.instances()
+		now := time.Now()
+		instances := r.instances()
 		for _, s := range r.servers {
 			if ended[s] || s.injected.Load() == nil {
 				continue
@@ -335,7 +344,8 @@ func TestVerdictsUnderFaults(t *testing.T) {
 		r := &verdictRun{Bed: b, agent: agentpb.NewAgentClient(conn)}
 		r.favorAgent()
 		r.addServers()
-		most, other := b.StartPod("tellers-0", "sleep 1d", testbed.Spec{}), b.StartPod("tellers-1", "sleep 1d", testbed.Spec{})
+		most := b.StartPod("tellers-0", "sleep 1d", testbed.Spec{})
+		other := b.StartPod("tellers-1", "sleep 1d", testbed.Spec{})
 		for _, s := range r.servers {
 			s.application.start(s.ledger, s.statement(), most, most, most, other)
 		}
@@ -352,7 +362,8 @@ func TestVerdictsUnderFaults(t *testing.T) {
 		var suffering, controls, healthy int
 		for _, s := range r.servers {
 			if s.kind == "" {
-				controls, healthy = controls+s.judged, healthy+s.healthy
+				controls = controls + s.judged
+				healthy = healthy + s.healthy
 				assert.NotContains(t, fmt.Sprint(slices.Collect(maps.Keys(s.verdicts))), agentpb.VerdictProblem, s)
 				continue
 			}

@@ -52,6 +52,7 @@ func loginFindsTheBlocker(b *testbed.Bed, db *testbed.Database, use, endSession 
 	for range 3 {
 		db.Session("teller", use+"UPDATE account SET balance = 2;")
 	}
+
 	sessions := dba.Await("with 3 waiting", "mooring", "sessions", db.Name)
 	page := dba.Await(`(?s)problem: .*3 statements blocked on a lock.*blocker: session`, "mooring", "diagnose", db.Name)
 	b.T.Log(sessions, page)

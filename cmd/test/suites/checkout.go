@@ -75,6 +75,7 @@ func (c checkout) snapshot() (snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	slices.Sort(paths)
 	var files snapshot
 	for _, path := range slices.Compact(paths) {
@@ -98,6 +99,7 @@ func (c checkout) read(path string) (file, error) {
 	if err != nil {
 		return file{}, err
 	}
+
 	f := file{path: path, executable: info.Mode()&ownerMayExecute != 0}
 	switch {
 	case info.Mode().IsRegular():

@@ -82,12 +82,14 @@ func execute(ctx context.Context, o options, tree checkout, all []suite, out io.
 		}
 		o.dir = filepath.Join(cache, "suites")
 	}
+
 	r := runner{tree: tree, store: store(o.dir), out: out}
 	if o.run {
 		if err := r.runAll(ctx, selected); err != nil {
 			return err
 		}
 	}
+
 	statuses, err := r.statuses(selected)
 	if err != nil {
 		return err

@@ -22,10 +22,12 @@ var (
 	placement = code("agent/resources/placement", "agent/system/pages", "numa")
 	// rollback is the code on which the end of a fault depends.
 	rollback = code("agent/faults/injector", "agent/api/change", "agent/node/executor", "agent/node/journal", "agent/node/keeper")
-	faults   = rollback.and(code("chaos", "bpf", "agent/faults/exhaust", "agent/system/devmapper", "agent/faults/reboot", "agent/system/command"))
+	faults   = rollback.and(code("chaos", "bpf", "agent/faults/exhaust", "agent/system/devmapper", "agent/faults/reboot",
+		"agent/system/command"))
 	// kernelFacing is the code whose behavior depends on the kernel.
-	kernelFacing = statements.and(limits, placement, faults, code("agent/node/discovery", "agent/system/proc", "agent/system/usage", "agent/system/safefile",
-		"agent/resources/isolation", "cmd/mooring-agent"))
+	kernelFacing = statements.and(limits, placement, faults,
+		code("agent/node/discovery", "agent/system/proc", "agent/system/usage", "agent/system/safefile",
+			"agent/resources/isolation", "cmd/mooring-agent"))
 	// nodeFacing is the code whose behavior depends on the kubelet and the container runtime.
 	nodeFacing = limits.and(code("agent/system/cri", "agent/node/discovery", "agent/node/kubelet", "agent/resources/placement"))
 
@@ -39,7 +41,8 @@ var (
 	drills = code("controller/drills/experiment", "controller/safety/disruption", "controller/cluster/inventory",
 		"controller/policy", "controller/drills/canary", "controller/report", "agent/api/operators", "deploy/scenarios")
 
-	vm          = code("cmd/test/vm/vmtest", "cmd/test/vm/testcache", "cmd/test/kit/dbserver", "cmd/test/kit/kerneltest", "cmd/test/setup.sh")
+	vm = code("cmd/test/vm/vmtest", "cmd/test/vm/testcache", "cmd/test/kit/dbserver", "cmd/test/kit/kerneltest",
+		"cmd/test/setup.sh")
 	vmBed       = vm.and(code("cmd/test/vm/bed", "cmd/test/kit/lab"))
 	testBed     = code("cmd/test/testbed", "cmd/test/kit/rig", "cmd/test/kit/apiserver")
 	e2eRig      = code("cmd/test/e2e")

@@ -19,6 +19,7 @@ func (r runner) report(all []status) error {
 		fmt.Fprintln(r.out, "No suite is selected.")
 		return nil
 	}
+
 	table := tabwriter.NewWriter(r.out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(table, "SUITE\tSTAGE\tRESULT\tCOMMIT\tTIME\tNOTE")
 	for _, s := range all {
@@ -28,14 +29,17 @@ func (r runner) report(all []status) error {
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", s.name, s.stage, s.outcome(), tested, formatDuration(s.estimate), r.note(s))
 	}
+
 	if err := table.Flush(); err != nil {
 		return err
 	}
+
 	rest := pending(all)
 	fmt.Fprintf(r.out, "\n%d of %d suites have a valid pass for %s.", len(all)-len(rest), len(all), commit)
 	if len(rest) > 0 {
 		fmt.Fprintf(r.out, " The rest will take about %s.", formatDuration(timeFor(rest)))
 	}
+
 	fmt.Fprintln(r.out)
 	return nil
 }
@@ -88,6 +92,7 @@ func describe(out io.Writer, suites []suite) {
 		for _, n := range s.needs {
 			needs = append(needs, n.name)
 		}
+
 		field := func(name string, values []string) {
 			if len(values) > 0 {
 				fmt.Fprintf(out, "  %-8s %s\n", name+":", strings.Join(slices.Compact(slices.Sorted(slices.Values(values))), ", "))

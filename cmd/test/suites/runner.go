@@ -29,10 +29,12 @@ func (r runner) statuses(suites []suite) ([]status, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	results, err := r.store.load()
 	if err != nil {
 		return nil, err
 	}
+
 	var all []status
 	for _, s := range suites {
 		all = append(all, statusOf(s, r.tree, files, results))
@@ -51,6 +53,7 @@ func (r runner) runAll(ctx context.Context, suites []suite) error {
 	if err != nil {
 		return err
 	}
+
 	rest := slices.DeleteFunc(pending(all), func(s status) bool { return len(s.missing) > 0 })
 	for i, s := range rest {
 		if ctx.Err() != nil {

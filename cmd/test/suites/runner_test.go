@@ -31,7 +31,8 @@ func newProject(t *testing.T) *project {
 }
 
 func (p *project) git(args ...string) string {
-	out, err := p.tree.git(append([]string{"-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgSign=false"}, args...)...)
+	out, err := p.tree.git(append([]string{"-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgSign=false"},
+		args...)...)
 	require.NoError(p, err)
 	return out
 }
@@ -113,7 +114,8 @@ func TestInterruptedRunResumes(t *testing.T) {
 	p := newProject(t)
 	p.add("first", "true", code("agent"))
 	// Like a rig, it cleans up after the signal, and may then exit with 0.
-	p.add("second", "test -e switch && exit; trap 'echo cleaned >>ran; exit 0' INT; touch switch; while :; do sleep 0.1; done", code("agent"))
+	p.add("second", "test -e switch && exit; trap 'echo cleaned >>ran; exit 0' INT; touch switch; while :; do sleep 0.1; done",
+		code("agent"))
 	p.add("third", "true", code("agent"))
 	ctx, interrupt := context.WithCancel(t.Context())
 	go func() {

@@ -30,11 +30,13 @@ func statusOf(s suite, tree checkout, files snapshot, results []result) status {
 		}
 		identities = append(identities, identity)
 	}
+
 	st.fingerprint = files.fingerprint(s, identities)
 	for _, r := range results {
 		if r.Suite != s.name {
 			continue
 		}
+
 		valid := r.Fingerprint == st.fingerprint
 		if valid || !st.valid() {
 			st.last = &r

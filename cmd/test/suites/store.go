@@ -38,6 +38,7 @@ func (s store) load() ([]result, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the results: %w", err)
 	}
+
 	var results []result
 	for i, line := range bytes.Split(data, []byte("\n")) {
 		if len(bytes.TrimSpace(line)) == 0 {
@@ -72,6 +73,7 @@ func (s store) lock() (*os.File, error) {
 	if err := os.MkdirAll(string(s), 0o755); err != nil {
 		return nil, fmt.Errorf("create the folder for results: %w", err)
 	}
+
 	f, err := os.Create(filepath.Join(string(s), "lock"))
 	if err != nil {
 		return nil, fmt.Errorf("lock the results: %w", err)

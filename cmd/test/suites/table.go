@@ -29,14 +29,16 @@ func hostSuites() []suite {
 	extender := code("controller/resources/nodepool", "controller/resources/fit", "controller/cluster/inventory").
 		and(tests("cmd/test/bench/scale", "cmd/test/bench/fit"))
 	runtime := code("agent/system/cri", "agent/resources/writer", "agent/resources/placement").and(tests("cmd/test/e2e/cluster"))
-	engines := statements.and(tests("bpf/probe", "agent/database/activeprobe", "agent/faults/exhaust", "agent/node/discovery", "agent/database/servercache", "controller/drills/canary"))
+	engines := statements.and(tests("bpf/probe", "agent/database/activeprobe", "agent/faults/exhaust", "agent/node/discovery",
+		"agent/database/servercache", "controller/drills/canary"))
 	diskWaits := probe.and(driverTests, code("agent/diagnosis", "agent/system/usage"))
 	gateways := statements.and(driverTests, code("agent/database/activeprobe", "agent/node/discovery"))
 	panels := code("exporter", "deploy/monitoring", "cmd/internal/metricsauth", "cmd/test/monitoring")
 	distributed := drills.and(scenarioFiles("*_test.go"),
 		code("agent/database/activeprobe", "agent/diagnosis", "agent/api/state", "agent/database/tikv", "controller/answers/diagnosis"))
 	parsers := tests("agent/sql/sqltext", "agent/sql/sqlmatch", "agent/sql/sqlshape", "agent/statements/session", "agent/statements/record",
-		"agent/database/activeprobe", "agent/system/cgroup", "agent/node/discovery", "agent/system/proc", "agent/node/journal", "bpf/probe", "cmd/mooringctl/importer")
+		"agent/database/activeprobe", "agent/system/cgroup", "agent/node/discovery", "agent/system/proc", "agent/node/journal", "bpf/probe",
+		"cmd/mooringctl/importer")
 	raceable := tests("agent", "controller")
 
 	return []suite{
@@ -75,9 +77,15 @@ func vmSuites() []suite {
 		{"core-5.10", release, "make test-core KERNEL=5.10", 8, asRoot, coreTests},
 		{"core-6.12", release, "make test-core KERNEL=6.12", 7, asRoot, coreTests},
 		{"demo-arm64", release, "make demo ARCH=arm64 KERNEL=6.12", 15, asRoot, demo},
-		{"4.19-jobs", release, oldKernelCheck + "'jobs statements network demo'", 11, []need{root, oldKernel}, demo.and(code("cmd/test/vm/hosts"))},
+		{
+			"4.19-jobs", release, oldKernelCheck + "'jobs statements network demo'", 11, []need{root, oldKernel},
+			demo.and(code("cmd/test/vm/hosts")),
+		},
 		{"crash", release, `make test-crash CRASHFLAGS="--rotate ` + commitNumber + `"`, 13, asRoot, crash},
-		{"crash-v1", release, `make test-crash-v1 CRASHFLAGS="--only io-error,io-hang,freeze --rotate ` + commitNumber + `"`, 7, asRoot, crash},
+		{
+			"crash-v1", release, `make test-crash-v1 CRASHFLAGS="--only io-error,io-hang,freeze --rotate ` + commitNumber + `"`, 7,
+			asRoot, crash,
+		},
 	}
 }
 

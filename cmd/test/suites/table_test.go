@@ -115,7 +115,9 @@ func TestWhatAChangeTouches(t *testing.T) {
 		"agent/advisor/indexadvice/index.go":        {"plans", "scenarios", "race"},
 		"controller/resources/resize/doc.go":        {"scenarios", "race", "e2e", "e2e-growth"},
 		"controller/resources/nodepool/extender.go": {"scheduler", "scenarios", "race"},
-		"agent/system/cri/doc.go":                   {"runtime", "scenarios", "race", "e2e", "e2e-middle", "e2e-legacy", "e2e-docker", "e2e-runtime"},
+		"agent/system/cri/doc.go": {
+			"runtime", "scenarios", "race", "e2e", "e2e-middle", "e2e-legacy", "e2e-docker", "e2e-runtime",
+		},
 	} {
 		require.Equal(t, append([]string{"test", "verify"}, want...), touched(file), file)
 	}

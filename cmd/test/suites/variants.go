@@ -28,12 +28,18 @@ func vmVariants() []suite {
 
 	return slices.Concat([]suite{
 		{"vm-runner", variant, "make vmtest-test", 5, asRoot, tests("cmd/test/vm/vmtest/*.go")},
-		{"vm-slow", variant, "make test-vm-slow", 40, asRoot, code("agent/system/pages", "agent/faults/reboot", "agent/database/servercache")},
+		{
+			"vm-slow", variant, "make test-vm-slow", 40, asRoot,
+			code("agent/system/pages", "agent/faults/reboot", "agent/database/servercache"),
+		},
 		{"vm-v1", variant, "make test-vm-v1 KERNEL=5.10", 15, asRoot, code("agent/system/cgroup")},
 		{"vm-arm64", variant, "make test-vm ARCH=arm64 KERNEL=6.12", 30, asRoot, code("bpf/*/*arm64*")},
 		{"hosts", variant, "make hosts-test", 20, asRoot, oldHooks.and(code("cmd/test/vm/hosts", "deploy/standalone"))},
 		{"systemd", variant, "make systemd-test", 30, asRoot, code("agent/system/systemd", "agent/resources/writer")},
-		{"soak-resizes", variant, "make soak SOAKFLAGS='--cycles 0'", 40, asRoot, code("cmd/test/vm/soak", "agent/node/journal", "agent/system/cgroup")},
+		{
+			"soak-resizes", variant, "make soak SOAKFLAGS='--cycles 0'", 40, asRoot,
+			code("cmd/test/vm/soak", "agent/node/journal", "agent/system/cgroup"),
+		},
 		{"soak-faults", variant, "make soak SOAKFLAGS='--resizes 0 --kills 0'", 40, asRoot, watchdog.and(code("cmd/test/vm/soak"))},
 		{"crash-host-network", variant, "make test-crash CRASHFLAGS=--host-network", 20, asRoot, networkFaults},
 		{"4.19-crash-queues", variant, oldKernelCheck + "crash-queues", 30, withOldKernel, networkFaults},
@@ -55,13 +61,25 @@ func clusterVariants() []suite {
 		{"e2e-middle", variant, "make e2e PROFILE=middle", 40, withConda, runtime},
 		{"e2e-legacy", variant, "make e2e PROFILE=legacy", 40, withConda, runtime.and(code("agent/node/kubelet"))},
 		{"e2e-docker", variant, "make e2e PROFILE=docker", 40, withConda, runtime},
-		{"e2e-runtime", variant, acts("less-memory,cri,quiet-hours,clock,stays-down"), 25, asRoot, code("agent/system/cri", "agent/resources/resize")},
-		{"e2e-first-plan", variant, acts("first-plan"), 15, asRoot, code("docs/first-plan.md", "cmd/mooringctl/login", "agent/database/grants")},
+		{
+			"e2e-runtime", variant, acts("less-memory,cri,quiet-hours,clock,stays-down"), 25, asRoot,
+			code("agent/system/cri", "agent/resources/resize"),
+		},
+		{
+			"e2e-first-plan", variant, acts("first-plan"), 15, asRoot,
+			code("docs/first-plan.md", "cmd/mooringctl/login", "agent/database/grants"),
+		},
 		{"e2e-isolation", variant, acts("isolation"), 15, asRoot, code("agent/resources/isolation")},
 		{"e2e-own-cpus", variant, acts("own-cpus -cpus 6"), 15, asRoot, code("agent/node/kubelet")},
 		{"e2e-many-pins", variant, acts("many-pins"), 15, asRoot, code("agent/node/kubelet")},
-		{"e2e-growth", variant, acts("autoscale,full-node"), 25, asRoot, code("controller/resources/autoscale", "controller/resources/resize")},
+		{
+			"e2e-growth", variant, acts("autoscale,full-node"), 25, asRoot,
+			code("controller/resources/autoscale", "controller/resources/resize"),
+		},
 		{"e2e-agent-writer", variant, acts("readmission,agent-writer"), 18, asRoot, code("agent/resources/writer")},
-		{"failover-whole", variant, "make failover-test", 50, withConda, code("cmd/test/e2e/failover", "controller/drills/canary", "deploy/scenarios")},
+		{
+			"failover-whole", variant, "make failover-test", 50, withConda,
+			code("cmd/test/e2e/failover", "controller/drills/canary", "deploy/scenarios"),
+		},
 	}
 }

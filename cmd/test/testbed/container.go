@@ -67,7 +67,8 @@ func (k *kubelet) startContainer(p *runningPod, c *container) error {
 		return err
 	}
 
-	c.status.ContainerID, c.status.RestartCount = "containerd://"+c.id(), c.starts
+	c.status.ContainerID = "containerd://" + c.id()
+	c.status.RestartCount = c.starts
 	c.status.State = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: now()}}
 	c.starts++
 	return nil
@@ -78,19 +79,25 @@ func (c *container) reap() error {
 	if c.process == nil || c.process.Exited() == nil {
 		return nil
 	}
+
 	end := &corev1.ContainerStateTerminated{
 		Reason: "Error", ExitCode: int32(c.process.Exited().ExitCode()), ContainerID: c.status.ContainerID,
 		StartedAt: c.status.State.Running.StartedAt, FinishedAt: now(),
 	}
 	if kills := c.cgroup.oomKills(); kills > 0 {
-		end.Reason, c.oomKills = "OOMKilled", c.oomKills+kills
+		end.Reason = "OOMKilled"
+		c.oomKills = c.oomKills + kills
 	} else if end.ExitCode == 0 {
 		end.Reason = "Completed"
 	}
+
 	if c.starts > 1 {
 		c.nextStart = time.Now().Add(backoff)
 	}
-	c.process, c.status.Ready, c.status.LastTerminationState = nil, false, corev1.ContainerState{Terminated: end}
+
+	c.process = nil
+	c.status.Ready = false
+	c.status.LastTerminationState = corev1.ContainerState{Terminated: end}
 	c.status.State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
 	_, err := rig.Run(runc("delete", "--force", c.id()))
 	return cmp.Or(err, c.cgroup.remove())
@@ -126,6 +133,7 @@ func (k *kubelet) runtimeSpec(p *runningPod, c *container) (*specs.Spec, error) 
 	} else {
 		spec.Linux.Namespaces = append(spec.Linux.Namespaces, specs.LinuxNamespace{Type: specs.PIDNamespace})
 	}
+
 	spec.Linux.Namespaces = append(spec.Linux.Namespaces, specs.LinuxNamespace{Type: specs.NetworkNamespace, Path: p.network.path()})
 	if k.init != nil {
 		spec.Linux.Namespaces = append(spec.Linux.Namespaces,
@@ -134,6 +142,7 @@ func (k *kubelet) runtimeSpec(p *runningPod, c *container) (*specs.Spec, error) 
 	if program == "mooring-agent" {
 		spec.Process.Args = slices.Concat(spec.Process.Args, []string{"--runtime=off"}, k.bed.options.AgentFlags)
 	}
+
 	mounts, err := k.mounts(p, c)
 	spec.Mounts = append(spec.Mounts, mounts...)
 	return spec, err
@@ -144,6 +153,7 @@ func process(p *runningPod, c corev1.Container, entrypoint string) *specs.Proces
 	if len(c.Command) == 0 {
 		c.Command = []string{entrypoint}
 	}
+
 	args := slices.Concat(c.Command, c.Args)
 	env := []string{"PATH=/usr/local/bin:/usr/lib/postgresql/15/bin:/usr/sbin:/usr/bin",
 		"KUBERNETES_SERVICE_HOST=" + NodeIP, fmt.Sprint("KUBERNETES_SERVICE_PORT=", apiPort)}
@@ -159,10 +169,12 @@ func process(p *runningPod, c corev1.Container, entrypoint string) *specs.Proces
 			args[i] = strings.ReplaceAll(args[i], "$("+v.Name+")", v.Value)
 		}
 	}
+
 	wanted := []corev1.Capability{"CHOWN", "DAC_OVERRIDE", "FOWNER", "KILL", "SETGID", "SETUID"}
 	if s := c.SecurityContext; s != nil && s.Capabilities != nil {
 		wanted = s.Capabilities.Add
 	}
+
 	var granted []string
 	for _, name := range wanted {
 		// Machines that are themselves containers often lack SYS_RESOURCE.
@@ -170,6 +182,7 @@ func process(p *runningPod, c corev1.Container, entrypoint string) *specs.Proces
 			granted = append(granted, "CAP_"+string(name))
 		}
 	}
+
 	return &specs.Process{
 		Args: args, Env: env, Cwd: "/",
 		Capabilities: &specs.LinuxCapabilities{Bounding: granted, Effective: granted, Permitted: granted},

@@ -43,6 +43,7 @@ func serveDisk() error {
 	if err != nil {
 		return err
 	}
+
 	for {
 		var channels int
 		var each time.Duration
@@ -50,7 +51,8 @@ func serveDisk() error {
 			return fmt.Errorf("read the disk's settings: %w", err)
 		}
 		image.mu.Lock()
-		image.free, image.each = make([]time.Time, channels), each
+		image.free = make([]time.Time, channels)
+		image.each = each
 		image.mu.Unlock()
 	}
 }

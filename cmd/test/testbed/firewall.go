@@ -9,7 +9,8 @@ import (
 // until the result is called.
 func (b *Bed) BlockPort(port uint16) (unblock func()) {
 	rule := netlink.NewRule()
-	rule.Dport, rule.Type = netlink.NewRulePortRange(port, port), unix.FR_ACT_PROHIBIT
+	rule.Dport = netlink.NewRulePortRange(port, port)
+	rule.Type = unix.FR_ACT_PROHIBIT
 	b.check(netlink.RuleAdd(rule))
 	return func() { b.check(netlink.RuleDel(rule)) }
 }

@@ -39,10 +39,12 @@ func (u User) Try(args ...string) (string, error) { return u.Pipe("", args...) }
 func (u User) Pipe(input string, args ...string) (string, error) {
 	program := rig.Kubernetes(u.bed.options.Kubernetes, "kubectl")
 	if args[0] == "mooring" {
-		program, args = u.bed.Bin+"/kubectl-mooring", args[1:]
+		program = u.bed.Bin + "/kubectl-mooring"
+		args = args[1:]
 	}
 	cmd := u.bed.API.Command(u.bed.T.Context(), program, args...)
-	cmd.Env, cmd.Stdin = append(cmd.Env, "KUBECONFIG="+u.Kubeconfig), strings.NewReader(input)
+	cmd.Env = append(cmd.Env, "KUBECONFIG="+u.Kubeconfig)
+	cmd.Stdin = strings.NewReader(input)
 	return rig.Run(cmd)
 }
 

@@ -110,12 +110,14 @@ func (k *kubelet) sync(ctx context.Context, objects []any) {
 	if k.stopped.Load() {
 		return
 	}
+
 	gone := maps.Clone(k.pods)
 	for _, object := range objects {
 		pod := object.(*corev1.Pod)
 		delete(gone, pod.UID)
 		k.report(pod, k.syncPod(ctx, pod))
 	}
+
 	for _, p := range gone {
 		k.report(p.Pod, k.terminate(p))
 	}
@@ -130,7 +132,8 @@ func (k *kubelet) report(pod *corev1.Pod, err error) {
 }
 
 func (k *kubelet) syncPod(ctx context.Context, pod *corev1.Pod) error {
-	api, p := k.bed.API.Client.CoreV1().Pods(pod.Namespace), k.pods[pod.UID]
+	api := k.bed.API.Client.CoreV1().Pods(pod.Namespace)
+	p := k.pods[pod.UID]
 	switch {
 	case pod.Spec.NodeName == "" && !k.bed.severalNodes():
 		binding := &corev1.Binding{ObjectMeta: pod.ObjectMeta, Target: corev1.ObjectReference{Name: NodeName}}
@@ -197,14 +200,17 @@ func (k *kubelet) terminate(p *runningPod) (err error) {
 			c.signal(unix.SIGTERM)
 		}
 	}
+
 	p.terminating = true
 	if slices.ContainsFunc(p.containers, func(c *container) bool { return c.process != nil }) {
 		return err
 	}
+
 	delete(k.pods, p.UID)
 	if !p.Spec.HostNetwork {
 		err = errors.Join(err, p.network.remove())
 	}
+
 	for _, mount := range p.mounted {
 		err = errors.Join(err, unix.Unmount(mount, unix.MNT_DETACH))
 	}

@@ -59,7 +59,8 @@ func (b *Bed) boot(m *machine) {
 	}))
 	b.check(os.MkdirAll(m.volatile, 0o755))
 	b.check(unix.Mount("tmpfs", m.volatile, "tmpfs", 0, ""))
-	proc, bootID := m.hostPath("/proc"), m.volatile+"/boot_id"
+	proc := m.hostPath("/proc")
+	bootID := m.volatile + "/boot_id"
 	b.check(cmp.Or(
 		bindDir("/proc", proc),
 		bindDir(fmt.Sprint("/proc/", m.init.PID()), proc+"/1"),

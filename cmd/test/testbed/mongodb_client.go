@@ -22,7 +22,8 @@ func (d *Database) MongoClient() *mongo.Client {
 
 // runMongoCommands returns one line of JSON for each reply.
 func (d *Database) runMongoCommands(lines string) (string, error) {
-	ctx, c := d.bed.T.Context(), d.MongoClient()
+	ctx := d.bed.T.Context()
+	c := d.MongoClient()
 	defer c.Disconnect(ctx)
 	var replies []string
 	for line := range strings.Lines(lines) {
@@ -30,15 +31,18 @@ func (d *Database) runMongoCommands(lines string) (string, error) {
 		if err := bson.UnmarshalExtJSON([]byte(line), false, &command); err != nil {
 			return "", fmt.Errorf("parse command %q: %w", line, err)
 		}
+
 		database := "admin"
 		if i := slices.IndexFunc(command, func(e bson.E) bool { return e.Key == "$db" }); i >= 0 {
 			database = fmt.Sprint(command[i].Value)
 			command = slices.Delete(command, i, i+1)
 		}
+
 		reply, err := c.Database(database).RunCommand(ctx, command).Raw()
 		if err != nil {
 			return "", fmt.Errorf("run %q on %s: %w", line, d.Name, err)
 		}
+
 		text, err := bson.MarshalExtJSON(reply, false, false)
 		if err != nil {
 			return "", err

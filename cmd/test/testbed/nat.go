@@ -43,6 +43,7 @@ func (n *network) translate(services endpoints) error {
 				slices.Concat(matchIP(sourceOffset, ip), matchIP(destinationOffset, ip), []expr.Any{&expr.Masq{}}))
 		}
 	}
+
 	// A Service without endpoints rejects connections.
 	bits, _ := serviceRange.Mask.Size()
 	reject := [][]expr.Any{
@@ -53,9 +54,11 @@ func (n *network) translate(services endpoints) error {
 		if err != nil {
 			return err
 		}
+
 		table := c.AddTable(&nftables.Table{Family: nftables.TableFamilyIPv4, Name: "services"})
 		c.FlushTable(table)
-		chain := func(name string, kind nftables.ChainType, hook *nftables.ChainHook, priority *nftables.ChainPriority, rules [][]expr.Any) {
+		chain := func(name string, kind nftables.ChainType, hook *nftables.ChainHook, priority *nftables.ChainPriority,
+			rules [][]expr.Any) {
 			added := c.AddChain(&nftables.Chain{Table: table, Name: name, Type: kind, Hooknum: hook, Priority: priority})
 			for _, rule := range rules {
 				c.AddRule(&nftables.Rule{Table: table, Chain: added, Exprs: rule})

@@ -83,9 +83,12 @@ func (n *network) connect() error {
 	if _, err := rig.Run(exec.Command("unshare", "--net="+n.path(), "true")); err != nil {
 		return fmt.Errorf("create network namespace: %w", err)
 	}
+
 	return n.enter(func(_ *netlink.Handle, fd int) error {
 		veth := netlink.NewVeth(netlink.NewLinkAttrs())
-		veth.Name, veth.PeerName, veth.PeerNamespace = n.link, uplinkName, netlink.NsFd(fd)
+		veth.Name = n.link
+		veth.PeerName = uplinkName
+		veth.PeerNamespace = netlink.NsFd(fd)
 		return n.parent.enter(func(h *netlink.Handle, _ int) error {
 			return cmp.Or(h.LinkAdd(veth), h.LinkSetUp(veth), h.LinkSetMaster(veth, device(bridgeName)))
 		})
@@ -167,6 +170,7 @@ func (p *Pod) Dial(ctx context.Context, network, address string) (c net.Conn, er
 	if err := netns.Set(there); err != nil {
 		return nil, err
 	}
+
 	c, err = new(net.Dialer).DialContext(ctx, network, address)
 	if err := netns.Set(here); err != nil {
 		panic(err) // other goroutines would inherit the namespace

@@ -36,6 +36,7 @@ func (b *Bed) startNodes() {
 		b.startKubelet(&machine{name: NodeName, network: sandboxNetwork, disk: filepath.Join(b.Dir, "host")})
 		return
 	}
+
 	names := []string{NodeName, Node2, Node3, Node4}
 	require.LessOrEqual(b.T, b.options.Nodes, len(names), "Options.Nodes")
 	for i, name := range names[:b.options.Nodes] {
@@ -148,6 +149,7 @@ func (b *Bed) bootIfLost(k *kubelet) {
 	if !k.lost {
 		return
 	}
+
 	b.boot(k.machine)
 	b.check(b.proxy.add(k.network))
 	b.check(k.createClassCgroups())

@@ -150,7 +150,10 @@ func (p *Pod) Crash() {
 // Resume ends Crash, and waits until the container is ready.
 func (p *Pod) Resume() {
 	p.bed.T.Helper()
-	p.visit(func(r *runningPod) { r.down, r.containers[0].nextStart = false, time.Time{} })
+	p.visit(func(r *runningPod) {
+		r.down = false
+		r.containers[0].nextStart = time.Time{}
+	})
 	p.bed.Until(p.Name+" is ready", func() bool { return p.Status().Ready })
 }
 
@@ -179,7 +182,8 @@ func (p *Pod) Status() corev1.ContainerStatus { return p.container().status }
 // Millicores reads the CPU limit from the kernel: the lower of the container's and the pod's. It is 0 without one.
 func (p *Pod) Millicores() (limit int64) {
 	p.visit(func(r *runningPod) {
-		own, parent := r.containers[0].cgroup.millicores(), r.cgroup.millicores()
+		own := r.containers[0].cgroup.millicores()
+		parent := r.cgroup.millicores()
 		limit = min(cmp.Or(own, parent), cmp.Or(parent, own))
 	})
 	return limit

@@ -84,6 +84,7 @@ func (b *Bed) ShardedPostgres(name string, l Layout) *Sharded {
 		if index > 0 {
 			return b.PostgresReplica(pod, primary, as("replica"))
 		}
+
 		primary = b.Postgres(pod, as("primary"))
 		return primary
 	})

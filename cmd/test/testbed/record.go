@@ -21,7 +21,8 @@ const lastTicks = 3 * time.Second
 // same. It checks nothing itself.
 func (b *Bed) Expect(r expect.Result) {
 	_, r.Case, _ = strings.Cut(b.T.Name(), "/")
-	r.From, r.To = r.From.UTC().Truncate(time.Millisecond), time.Now().UTC().Truncate(time.Millisecond)
+	r.From = r.From.UTC().Truncate(time.Millisecond)
+	r.To = time.Now().UTC().Truncate(time.Millisecond)
 	file, err := os.OpenFile(filepath.Join(b.Dir, expect.File), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	b.check(err)
 	b.check(errors.Join(json.NewEncoder(file).Encode(r), file.Close()))
@@ -35,6 +36,7 @@ func (b *Bed) saveCapture() {
 	if all == "" || errors.Is(err, os.ErrNotExist) {
 		return
 	}
+
 	b.check(err)
 	capture := b.HostPath("/var/lib/mooring/capture")
 	require.DirExists(b.T, capture, "this agent captures nothing: run make recordings")

@@ -33,19 +33,23 @@ func (b *Bed) RedisCluster(name string, l Layout) *Sharded {
 		return b.RedisClusterMember(name, fmt.Sprint(name, "-", index*redisShards+shard), s)
 	})
 	for shard, copies := range d.Shards {
-		first, next := shard*redisSlots/redisShards, (shard+1)*redisSlots/redisShards
+		first := shard * redisSlots / redisShards
+		next := (shard + 1) * redisSlots / redisShards
 		copies[0].Await("^OK", fmt.Sprintf("CLUSTER ADDSLOTSRANGE %d %d", first, next-1))
 	}
+
 	members := d.Members()
 	for _, db := range members[1:] {
 		db.Await("^OK", fmt.Sprintf("CLUSTER MEET %s %d", members[0].IP(), redisPort))
 	}
+
 	for _, copies := range d.Shards {
 		for _, replica := range copies[1:] {
 			replica.Await("^OK", "CLUSTER REPLICATE "+copies[0].Query("CLUSTER MYID"))
 			replica.Await("master_link_status:up", "INFO replication")
 		}
 	}
+
 	for _, db := range members {
 		db.Await(fmt.Sprintf(`(?s)cluster_state:ok.*cluster_known_nodes:%d\b`, len(members)), "CLUSTER INFO")
 	}

@@ -15,7 +15,9 @@ var resizable = []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory}
 func total(containers []corev1.Container) corev1.ResourceRequirements {
 	sum := corev1.ResourceRequirements{Requests: corev1.ResourceList{}, Limits: corev1.ResourceList{}}
 	for _, name := range resizable {
-		request, limit, limited := sum.Requests[name], sum.Limits[name], true
+		request := sum.Requests[name]
+		limit := sum.Limits[name]
+		limited := true
 		for _, c := range containers {
 			own, has := c.Resources.Limits[name]
 			request.Add(c.Resources.Requests[name])
@@ -42,7 +44,9 @@ func admitResize(wanted, allocated, others []corev1.Container, allocatable corev
 	}
 	var deferred *corev1.PodCondition
 	for _, name := range resizable {
-		request, used, capacity := total(wanted).Requests[name], total(others).Requests[name], allocatable[name]
+		request := total(wanted).Requests[name]
+		used := total(others).Requests[name]
+		capacity := allocatable[name]
 		if request.Cmp(capacity) > 0 {
 			return pending(corev1.PodReasonInfeasible, "Node didn't have enough capacity: %s, requested: %s", name, &request)
 		}
@@ -73,7 +77,9 @@ func (k *kubelet) resize(p *runningPod) (conditions []corev1.PodCondition) {
 					continue
 				}
 				// New resources end the backoff. Only the resize of a running container updates the pod's cgroup.
-				c.spec, c.nextStart, p.resizing = p.Spec.Containers[i], time.Time{}, p.resizing || c.process != nil
+				c.spec = p.Spec.Containers[i]
+				c.nextStart = time.Time{}
+				p.resizing = p.resizing || c.process != nil
 			}
 		}
 	}
@@ -97,11 +103,13 @@ func (k *kubelet) resize(p *runningPod) (conditions []corev1.PodCondition) {
 
 func (k *kubelet) applyResources(p *runningPod) error {
 	for _, c := range p.containers {
-		limit, usage := c.spec.Resources.Limits.Memory().Value(), c.cgroup.memoryUsage()
+		limit := c.spec.Resources.Limits.Memory().Value()
+		usage := c.cgroup.memoryUsage()
 		if c.process != nil && limit < c.cgroup.memoryLimit() && limit <= usage {
 			return fmt.Errorf("cannot decrease memory limits: the limit (%d) is below current usage (%d)", limit, usage)
 		}
 	}
+
 	// On cgroup v1, a container's quota must never exceed that of its pod.
 	err := p.cgroup.write(byVersion("cpu.cfs_quota_us", "cpu.max"), byVersion("-1", "max"))
 	for _, c := range p.containers {

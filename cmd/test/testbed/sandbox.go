@@ -54,7 +54,8 @@ func startInSandbox(t *testing.T) (wait func()) {
 	env := append(os.Environ(), sandboxVariable+"="+dir, "CGROUPS="+strings.Join(root.dirs(), " "), "GOGC=300")
 
 	cleanup := exec.Command("sh", "-c", cleanupScript, dir)
-	cleanup.Env, cleanup.SysProcAttr = env, &syscall.SysProcAttr{Setsid: true}
+	cleanup.Env = env
+	cleanup.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	trigger, err := cleanup.StdinPipe()
 	require.NoError(t, errors.Join(err, cleanup.Start()))
 	remove := sync.OnceFunc(func() { assert.NoError(t, errors.Join(trigger.Close(), cleanup.Wait()), "remove %s", root) })
@@ -65,7 +66,9 @@ func startInSandbox(t *testing.T) (wait func()) {
 	require.NoError(t, err)
 	only := "-test.run=^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
 	child := exec.Command("sh", "-c", enterScript, "sh", self, only, "-test.v")
-	child.Env, child.Stdout, child.Stderr = env, t.Output(), os.Stderr
+	child.Env = env
+	child.Stdout = t.Output()
+	child.Stderr = os.Stderr
 	started := time.Now()
 	require.NoError(t, child.Start())
 	return func() {

@@ -110,11 +110,13 @@ func (e endpoints) add(service *corev1.Service, slice *discoveryv1.EndpointSlice
 	if err != nil {
 		return // the Service is headless
 	}
+
 	for _, port := range service.Spec.Ports {
 		i := slices.IndexFunc(slice.Ports, func(p discoveryv1.EndpointPort) bool { return *p.Name == port.Name })
 		if i < 0 {
 			continue
 		}
+
 		address := netip.AddrPortFrom(clusterIP, uint16(port.Port))
 		for _, endpoint := range slice.Endpoints {
 			if ptr.Deref(endpoint.Conditions.Ready, true) {

@@ -29,7 +29,8 @@ func (b *Bed) SlowDisk() *Disk { return b.SlowVolume("") }
 
 // SlowVolume puts one claim on its own Disk. Call it before the claim's pod starts.
 func (b *Bed) SlowVolume(claim string) *Disk {
-	d, dir := &Disk{bed: b, dir: b.Volume(claim)}, b.Dir+"/disk-"+claim
+	d := &Disk{bed: b, dir: b.Volume(claim)}
+	dir := b.Dir + "/disk-" + claim
 	b.check(os.Mkdir(dir, 0o700))
 	b.check(d.mountImage(dir))
 	_, err := rig.Run(exec.Command("sh", "-ec", formatScript, dir+"/image", d.dir))

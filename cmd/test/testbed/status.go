@@ -18,6 +18,7 @@ func probe(ctx context.Context, ip string, c corev1.Container) bool {
 	if c.ReadinessProbe == nil || c.ReadinessProbe.HTTPGet == nil {
 		return true
 	}
+
 	get := c.ReadinessProbe.HTTPGet
 	port := get.Port.IntVal
 	for _, named := range c.Ports {
@@ -25,6 +26,7 @@ func probe(ctx context.Context, ip string, c corev1.Container) bool {
 			port = named.ContainerPort
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_, err := rig.Get(ctx, fmt.Sprintf("http://%s:%d%s", ip, port, get.Path))
@@ -33,32 +35,43 @@ func probe(ctx context.Context, ip string, c corev1.Container) bool {
 
 func (k *kubelet) updateStatus(ctx context.Context, p *runningPod, resize []corev1.PodCondition) error {
 	pod := p.DeepCopy()
-	s, ready := &pod.Status, corev1.ConditionTrue
-	s.Phase, s.StartTime, s.ContainerStatuses = corev1.PodRunning, &pod.CreationTimestamp, nil
-	s.HostIP, s.PodIP, s.PodIPs = k.network.ip, p.network.ip, []corev1.PodIP{{IP: p.network.ip}}
+	s := &pod.Status
+	ready := corev1.ConditionTrue
+	s.Phase = corev1.PodRunning
+	s.StartTime = &pod.CreationTimestamp
+	s.ContainerStatuses = nil
+	s.HostIP = k.network.ip
+	s.PodIPs = []corev1.PodIP{{IP: p.network.ip}}
+	s.PodIP = p.network.ip
 	if k.resizes {
 		s.ObservedGeneration = pod.Generation
 	}
+
 	for _, c := range p.containers {
 		s.ContainerStatuses = append(s.ContainerStatuses, c.status)
 		if !c.status.Ready {
 			ready = corev1.ConditionFalse
 		}
 	}
+
 	s.Conditions = append(resize, corev1.PodCondition{Type: corev1.PodScheduled},
 		corev1.PodCondition{Type: corev1.ContainersReady, Status: ready}, corev1.PodCondition{Type: corev1.PodReady, Status: ready})
 	for i := range s.Conditions {
 		c := &s.Conditions[i]
-		c.Status, c.LastTransitionTime, c.ObservedGeneration = cmp.Or(c.Status, corev1.ConditionTrue), now(), s.ObservedGeneration
+		c.Status = cmp.Or(c.Status, corev1.ConditionTrue)
+		c.LastTransitionTime = now()
+		c.ObservedGeneration = s.ObservedGeneration
 		for _, old := range p.Status.Conditions {
 			if old.Type == c.Type && old.Status == c.Status {
 				c.LastTransitionTime = old.LastTransitionTime
 			}
 		}
 	}
+
 	if equality.Semantic.DeepEqual(pod.Status, p.Status) {
 		return nil
 	}
+
 	_, err := k.bed.API.Client.CoreV1().Pods(pod.Namespace).UpdateStatus(ctx, pod, metav1.UpdateOptions{})
 	return err
 }

@@ -97,6 +97,7 @@ func Run(t *testing.T, o Options, scenario func(*Bed)) {
 		schedule(t, o)
 		return
 	}
+
 	b := &Bed{T: t, Dir: dir, options: o, started: time.Now()}
 	b.check(becomeNode(dir))
 	var err error
@@ -135,6 +136,7 @@ func (b *Bed) startControlPlane() {
 	if b.severalNodes() {
 		controllers += ",nodelifecycle"
 	}
+
 	b.check(b.API.StartComponent("kube-controller-manager", controllers))
 	ctrllog.SetLogger(logr.Discard())
 	b.check(v1alpha1.AddToScheme(scheme.Scheme))

@@ -65,6 +65,7 @@ func (b *Bed) Vitess(name string, l Layout) *Vitess {
 			db.AwaitUp()
 		}
 	}
+
 	v.startGateway(l.auxiliary(l.Gateway))
 	return v
 }
@@ -117,7 +118,8 @@ func (v *Vitess) startTopology(s Spec) {
 }
 
 func (v *Vitess) startTablet(shard, index int, s Spec) *Database {
-	uid, alias := tabletUID(shard, index), TabletAlias(shard, index)
+	uid := tabletUID(shard, index)
+	alias := TabletAlias(shard, index)
 	pod := v.name + "-vttablet-" + alias
 	options := strings.ReplaceAll("[mysqld] "+tabletOptions+s.ifTLS(mysqlTLS), " --", "\n")
 	v.bed.check(writeFiles(v.bed.Volume(pod), map[string][]byte{"extra.cnf": []byte(options + "\n")}))

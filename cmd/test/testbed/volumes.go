@@ -35,6 +35,7 @@ func (k *kubelet) mounts(p *runningPod, c *container) ([]specs.Mount, error) {
 	if err := writeFiles(dir, map[string][]byte{"log": nil}); err != nil {
 		return nil, err
 	}
+
 	mounts := []specs.Mount{bind(dir+"/log", "/dev/termination-log")}
 	for _, m := range c.spec.VolumeMounts {
 		v := p.Spec.Volumes[slices.IndexFunc(p.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == m.Name })]
@@ -48,7 +49,8 @@ func (k *kubelet) mounts(p *runningPod, c *container) ([]specs.Mount, error) {
 }
 
 func (k *kubelet) prepareVolume(p *runningPod, v corev1.Volume, parent string) (string, error) {
-	core, ctx := k.bed.API.Client.CoreV1(), k.bed.T.Context()
+	core := k.bed.API.Client.CoreV1()
+	ctx := k.bed.T.Context()
 	dir := parent + "kubernetes.io~empty-dir/" + v.Name
 	var files map[string][]byte
 	switch {

@@ -66,12 +66,14 @@ func update(user string, old, r *resource) *admissionv1.AdmissionRequest {
 		Kind: metav1.GroupVersionKind(r.GroupVersionKind()), Operation: admissionv1.Update, Namespace: r.Namespace,
 		Object: runtime.RawExtension{Raw: []byte(encode(r))}, OldObject: runtime.RawExtension{Raw: []byte(encode(old))},
 	}
-	q.Resource.Resource, q.UserInfo.Username = "chaosexperiments", user
+	q.Resource.Resource = "chaosexperiments"
+	q.UserInfo.Username = user
 	return q
 }
 
 func TestOnlyStopsTakeEffectWithoutAReview(t *testing.T) {
-	suspended, aborted := experiment(t, 1, "suspend: true", nil), experiment(t, 2, "abort: true", nil)
+	suspended := experiment(t, 1, "suspend: true", nil)
+	aborted := experiment(t, 2, "abort: true", nil)
 	for name, test := range map[string]struct {
 		stored *resource
 		want   string

@@ -10,7 +10,10 @@ import (
 )
 
 func TestCompatVerifiedNames(t *testing.T) {
-	const name, aborted = "verified-names.json", kube.UserPrefix + "aborted"
+	const (
+		name    = "verified-names.json"
+		aborted = kube.UserPrefix + "aborted"
+	)
 	contract.Fixture(t, name, func(t *testing.T, dir string) {
 		e := newEnforcer()
 		old := experiment(t, 1, "", experiment(t, 1, "", nil))

@@ -62,6 +62,7 @@ func (e *Enforcer) admitted(r *resource) (*resource, error) {
 	if stops == nil {
 		return &result, nil
 	}
+
 	record := recordOf(r)
 	result.OwnerReferences = slices.DeleteFunc(slices.Clone(r.OwnerReferences), func(o metav1.OwnerReference) bool {
 		unproven := r.autoscaledBy(o) // when in doubt, a resize needs its approvals
@@ -76,23 +77,27 @@ func (e *Enforcer) admitted(r *resource) (*resource, error) {
 		e.remembers(r.UID, r.Generation, r.Spec) {
 		return &result, nil
 	}
+
 	var recorded spec
 	if record == nil || utiljson.Unmarshal([]byte(record.Spec), &recorded) != nil {
 		result.Spec = r.withStops(r.Spec)
 		result.Spec[stops[0]] = true
 		return &result, nil
 	}
+
 	result.Spec = r.withStops(recorded)
 	// Several updates were not reviewed. A later one may have cleared an earlier abort or suspension, so
 	// stop the object.
 	if r.Generation != record.Generation+1 {
 		result.Spec[stops[0]] = true
 	}
+
 	// The CRD can have gained defaults since the spec was recorded.
 	definition, err := crds.Load(r.Kind)
 	if err != nil {
 		return nil, err
 	}
+
 	defaulting.Default(result.content(), definition.Schema)
 	return &result, nil
 }
@@ -123,14 +128,17 @@ func (e *Enforcer) problem(r *resource) (string, error) {
 	if problem, ok := e.problems.Get(key); ok {
 		return problem.(string), nil
 	}
+
 	definition, err := crds.Load(r.Kind)
 	if err != nil {
 		return "", err
 	}
+
 	problem := ""
 	if errs := definition.Validate(r.content(), nil); len(errs) > 0 {
 		problem = kube.Clip(fmt.Sprint(errs.ToAggregate()))
 	}
+
 	e.problems.Add(key, problem)
 	return problem, nil
 }

@@ -15,7 +15,8 @@ func (e *Enforcer) verifiedAnnotations(r *resource) map[string]string {
 	if kinds[r.Kind].stops == nil && r.Kind != kindConfig {
 		return r.Annotations // the webhook fails closed for this kind
 	}
-	record, verified := recordOf(r), maps.Clone(r.Annotations)
+	record := recordOf(r)
+	verified := maps.Clone(r.Annotations)
 	maps.DeleteFunc(verified, func(key, user string) bool {
 		return kube.IsUserKey(key) && !e.remembers(r.UID, nameKey(key, user)) &&
 			(record == nil || !slices.Contains(record.Owners, nameKey(key, user)))

@@ -78,6 +78,7 @@ func (e *Enforcer) denial(ctx context.Context, q *admissionv1.AdmissionRequest, 
 	if err != nil {
 		return "", fmt.Errorf("load the admission policies: %w", err)
 	}
+
 	var objects [2]runtime.Object
 	for i, r := range []*resource{r, old} {
 		if r != nil {
@@ -88,6 +89,7 @@ func (e *Enforcer) denial(ctx context.Context, q *admissionv1.AdmissionRequest, 
 			objects[i] = o
 		}
 	}
+
 	kind := schema.GroupVersionKind(q.Kind)
 	attributes, err := admission.NewVersionedAttributes(admission.NewAttributesRecord(
 		objects[0], objects[1], kind, q.Namespace, q.Name, schema.GroupVersionResource(q.Resource), "",
@@ -95,6 +97,7 @@ func (e *Enforcer) denial(ctx context.Context, q *admissionv1.AdmissionRequest, 
 	if err != nil {
 		return "", err
 	}
+
 	// CEL reports a failed access review as a missing permission, which would end a workflow instead of retrying it.
 	var reviewErr error
 	access := authorizer.AuthorizerFunc(func(ctx context.Context, a authorizer.Attributes) (authorizer.Decision, string, error) {
@@ -114,6 +117,7 @@ func (e *Enforcer) denial(ctx context.Context, q *admissionv1.AdmissionRequest, 
 		if !p.covers(q) {
 			continue
 		}
+
 		result := p.conditions.Match(ctx, attributes, nil, access)
 		if result.Matches {
 			result = p.validations.Match(ctx, attributes, nil, access)

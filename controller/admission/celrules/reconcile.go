@@ -27,10 +27,12 @@ func (e *Enforcer) Reconcile(
 	if err != nil {
 		return 0, err
 	}
+
 	o := empty.(client.Object)
 	if _, err := e.kube.Fetch(ctx, kind, name, o); err != nil {
 		return 0, err
 	}
+
 	problem := o.GetAnnotations()[kube.InvalidAnnotation]
 	if pending := o.GetAnnotations()[pendingAnnotation]; pending != "" {
 		// A successful write causes a watch event, which triggers the next reconciliation.
@@ -38,6 +40,7 @@ func (e *Enforcer) Reconcile(
 			return 0, err
 		}
 	}
+
 	switch {
 	case problem != "" && kind == kindConfig:
 		e.kube.Events.Eventf(o, nil, corev1.EventTypeWarning, reasonInvalid, "Admit", "%s",
@@ -45,6 +48,7 @@ func (e *Enforcer) Reconcile(
 	case problem != "" && kinds[kind].rejected == "":
 		return 0, nil // next would overwrite the condition that reports the invalid spec
 	}
+
 	// Call next even if the write failed, so that an abort is not delayed. This is safe because
 	// Transport hides unreviewed changes from the reconcilers.
 	after, nextErr := next(ctx, name)
@@ -56,6 +60,7 @@ func (e *Enforcer) write(ctx context.Context, kind string, o client.Object, anno
 	if err := utiljson.Unmarshal([]byte(annotation), &pending); err != nil {
 		return err
 	}
+
 	switch {
 	case pending.Restore != nil:
 		return e.restore(ctx, o, pending.Restore)
@@ -65,11 +70,13 @@ func (e *Enforcer) write(ctx context.Context, kind string, o client.Object, anno
 			"generation": pending.Record.Generation, "spec": pending.Record.Spec, "owners": pending.Record.Owners,
 		}})
 	}
+
 	condition := kube.Condition(kinds[kind].condition, metav1.ConditionFalse, o.GetGeneration(), reasonInvalid, problem)
 	condition.LastTransitionTime = metav1.Now()
 	status := map[string]any{"conditions": []metav1.Condition{condition}}
 	if phase := kinds[kind].rejected; phase != "" {
-		status["phase"], status["observedGeneration"] = phase, o.GetGeneration()
+		status["phase"] = phase
+		status["observedGeneration"] = o.GetGeneration()
 	}
 	return e.patchStatus(ctx, o, status)
 }
@@ -92,6 +99,7 @@ func (e *Enforcer) restore(ctx context.Context, o client.Object, to *restoration
 		// Mark the restored spec as admitted here, because the webhook may still be unreachable.
 		e.remember(o.GetUID(), o.GetGeneration()+1, to.Spec)
 	}
+
 	patch := []map[string]any{
 		{"op": "replace", "path": "/metadata/resourceVersion", "value": o.GetResourceVersion()},
 		{"op": "add", "path": "/metadata/ownerReferences", "value": append([]metav1.OwnerReference{}, to.Owners...)},
@@ -103,6 +111,7 @@ func (e *Enforcer) restore(ctx context.Context, o client.Object, to *restoration
 	if err := e.kube.Patch(ctx, o, client.RawPatch(types.JSONPatchType, []byte(encode(patch)))); err != nil {
 		return client.IgnoreNotFound(fmt.Errorf("revert a change that was not reviewed: %w", err))
 	}
+
 	e.kube.Events.Eventf(o, nil, corev1.EventTypeWarning, "ChangeReverted", "Admit", "%s",
 		"changes that were made while the admission webhook was unavailable were reverted, except abort and suspend; "+
 			"check both fields and apply the changes again")

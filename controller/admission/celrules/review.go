@@ -36,7 +36,8 @@ func (e *Enforcer) review(ctx context.Context, q *admissionv1.AdmissionRequest) 
 		return fmt.Errorf("read the object: %w", err)
 	}
 	var old *resource
-	validate, trusted := true, true
+	validate := true
+	trusted := true
 	if q.Operation == admissionv1.Update {
 		stored, err := decode(q.OldObject.Raw)
 		if err != nil {
@@ -53,7 +54,8 @@ func (e *Enforcer) review(ctx context.Context, q *admissionv1.AdmissionRequest) 
 		if validate && r.onlyStops(stored.Spec) {
 			// Always allow an abort, a suspension or the removal of finalizers. Such an update does not
 			// approve earlier, unreviewed changes.
-			validate, trusted = false, sameSpec(stored.Spec, old.Spec)
+			validate = false
+			trusted = sameSpec(stored.Spec, old.Spec)
 			old.Spec = stored.Spec
 		}
 	}
@@ -92,6 +94,7 @@ func checkRules(r, old *resource) error {
 	if err != nil {
 		return err
 	}
+
 	var previous map[string]any
 	if old != nil {
 		previous = old.content()

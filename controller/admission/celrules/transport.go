@@ -52,6 +52,7 @@ func (v *viewReader) Read(p []byte) (int, error) {
 		}
 		v.unread = append(rewritten, '\n')
 	}
+
 	n := copy(p, v.unread)
 	v.unread = v.unread[n:]
 	return n, nil

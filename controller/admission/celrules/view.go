@@ -43,20 +43,24 @@ func (e *Enforcer) view(kind string, data []byte) ([]byte, error) {
 	if _, known := kinds[kind]; !known {
 		return data, nil
 	}
+
 	stored, err := decode(data)
 	if err != nil {
 		return nil, err
 	}
+
 	delete(stored.Annotations, pendingAnnotation)
 	delete(stored.Annotations, kube.InvalidAnnotation)
 	r, err := e.admitted(stored)
 	if err != nil {
 		return nil, err
 	}
+
 	problem, err := e.problem(r)
 	if err != nil {
 		return nil, err
 	}
+
 	r.Annotations = e.verifiedAnnotations(stored)
 	unverified := kind != kindConfig && len(r.Annotations) != len(stored.Annotations)
 	var pending pendingWrite
@@ -75,6 +79,7 @@ func (e *Enforcer) view(kind string, data []byte) ([]byte, error) {
 			pending.Record = record
 		}
 	}
+
 	if pending != (pendingWrite{}) {
 		metav1.SetMetaDataAnnotation(&r.ObjectMeta, pendingAnnotation, encode(pending))
 	}
@@ -97,6 +102,7 @@ func newRecord(r *resource) *v1alpha1.AdmittedSpec {
 			record.Owners = append(record.Owners, ownerKey(owner))
 		}
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(r.Annotations)) {
 		if kube.IsUserKey(key) {
 			record.Owners = append(record.Owners, nameKey(key, r.Annotations[key]))

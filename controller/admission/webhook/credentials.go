@@ -38,7 +38,9 @@ func newCredentials(secret []byte, host string, renewAt time.Time) (*credentials
 	if err != nil {
 		return nil, err
 	}
-	from, until := time.Now().Add(-time.Hour), time.Now().AddDate(1, 0, 0) // clocks differ
+
+	from := time.Now().Add(-time.Hour)
+	until := time.Now().AddDate(1, 0, 0) // clocks differ
 	ca := &x509.Certificate{
 		Subject: pkix.Name{CommonName: "mooring-webhook-ca"}, NotBefore: from, NotAfter: until,
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
@@ -47,6 +49,7 @@ func newCredentials(secret []byte, host string, renewAt time.Time) (*credentials
 	if err != nil {
 		return nil, err
 	}
+
 	leafDER, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
 		Subject: pkix.Name{CommonName: host}, DNSNames: []string{host}, NotBefore: from, NotAfter: until,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
@@ -54,6 +57,7 @@ func newCredentials(secret []byte, host string, renewAt time.Time) (*credentials
 	if err != nil {
 		return nil, err
 	}
+
 	return &credentials{
 		pair:     tls.Certificate{Certificate: [][]byte{leafDER}, PrivateKey: key},
 		caBundle: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: caDER}),

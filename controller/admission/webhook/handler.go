@@ -32,7 +32,8 @@ const (
 	// reviewTimeout bounds one review. The API server waits slightly longer, and then accepts the object.
 	reviewTimeout = 7 * time.Second
 	// maxReviewBytes is enough for two objects, and maxReviews limits the concurrent reviews.
-	maxReviewBytes, maxReviews = 8 << 20, 16
+	maxReviewBytes = 8 << 20
+	maxReviews     = 16
 )
 
 // A Validator rejects an object that its reconciler would reject.
@@ -49,7 +50,8 @@ type Validators struct {
 	}
 	Workflows interface {
 		Validator[v1alpha1.ChaosWorkflow]
-		Experiment(context.Context, *v1alpha1.ChaosWorkflow, *v1alpha1.WorkflowExperiment, string) (*v1alpha1.ChaosExperiment, *kube.Rejection, error)
+		Experiment(context.Context, *v1alpha1.ChaosWorkflow, *v1alpha1.WorkflowExperiment,
+			string) (*v1alpha1.ChaosExperiment, *kube.Rejection, error)
 	}
 	Schedules Validator[v1alpha1.ChaosSchedule]
 	Resizes   Validator[v1alpha1.InstanceResize]
@@ -119,7 +121,8 @@ func (decide Reviewer) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 		return
 	}
 
-	review.Response.UID, review.Request = review.Request.UID, nil
+	review.Response.UID = review.Request.UID
+	review.Request = nil
 	out.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(out).Encode(&review) // if the API server has stopped waiting, it accepts the object
 }
@@ -145,10 +148,12 @@ func (h *Handler) Review(ctx context.Context, q *admissionv1.AdmissionRequest) *
 	if h.Valid != nil && (!h.Valid(q.Object.Raw) || q.Operation == admissionv1.Update && !h.Valid(q.OldObject.Raw)) {
 		return yes // package admission decides
 	}
+
 	no, err := judge(ctx, q)
 	if no != nil && ctx.Err() != nil {
 		no.Transient = true // the timeout may be the only cause of the rejection
 	}
+
 	result := "allowed"
 	switch {
 	case err != nil:
@@ -160,9 +165,13 @@ func (h *Handler) Review(ctx context.Context, q *admissionv1.AdmissionRequest) *
 	case no != nil:
 		result = "refused"
 		yes = &admissionv1.AdmissionResponse{Result: &metav1.Status{
-			Status: metav1.StatusFailure, Code: http.StatusForbidden, Reason: metav1.StatusReasonForbidden, Message: no.Reason + ": " + no.Message,
+			Status:  metav1.StatusFailure,
+			Code:    http.StatusForbidden,
+			Reason:  metav1.StatusReasonForbidden,
+			Message: no.Reason + ": " + no.Message,
 		}}
 	}
+
 	h.reviews.WithLabelValues(q.Kind.Kind, result).Inc()
 	return yes
 }
@@ -174,7 +183,9 @@ func (h *Handler) reviewers() map[string]func(context.Context, *admissionv1.Admi
 	}
 }
 
-func decoded[T any](by func(context.Context, *admissionv1.AdmissionRequest, *T) (*kube.Rejection, error)) func(context.Context, *admissionv1.AdmissionRequest) (*kube.Rejection, error) {
+func decoded[T any](
+	by func(context.Context, *admissionv1.AdmissionRequest, *T) (*kube.Rejection, error),
+) func(context.Context, *admissionv1.AdmissionRequest) (*kube.Rejection, error) {
 	return func(ctx context.Context, q *admissionv1.AdmissionRequest) (*kube.Rejection, error) {
 		o := new(T)
 		if err := json.Unmarshal(q.Object.Raw, o); err != nil {
@@ -213,10 +224,13 @@ func (h *Handler) experiment(ctx context.Context, q *admissionv1.AdmissionReques
 	if no, err := h.authorize(ctx, q, &e.Spec); no != nil || err != nil {
 		return no, err
 	}
-	validate, later := h.validators.Experiments.Validate, !lifecycle.StartAt(e).IsZero()
+
+	validate := h.validators.Experiments.Validate
+	later := !lifecycle.StartAt(e).IsZero()
 	if later {
 		validate = h.validators.Experiments.ValidateDeferred
 	}
+
 	no, err := validate(ctx, e)
 	if no == nil && err == nil {
 		no, err = h.validators.Experiments.CheckCanary(ctx, e)
@@ -234,10 +248,12 @@ func (h *Handler) schedule(ctx context.Context, q *admissionv1.AdmissionRequest,
 	if s.Spec.Suspend {
 		return nil, nil // suspending is always allowed
 	}
+
 	timing, err := h.validators.Schedules.Validate(ctx, s)
 	if err != nil || timing != nil && !timing.Transient {
 		return timing, err
 	}
+
 	// A warning about the times must not hide a missing permission.
 	no, err := h.validateRuns(ctx, q, s)
 	return cmp.Or(no, timing), err
@@ -275,7 +291,9 @@ func (h *Handler) workflow(ctx context.Context, q *admissionv1.AdmissionRequest,
 
 // validateWorkflow checks the user's permissions and then the workflow. Permissions come first, so that
 // a problem that is only a warning cannot hide a missing permission.
-func (h *Handler) validateWorkflow(ctx context.Context, q *admissionv1.AdmissionRequest, w *v1alpha1.ChaosWorkflow) (*kube.Rejection, error) {
+func (h *Handler) validateWorkflow(
+	ctx context.Context, q *admissionv1.AdmissionRequest, w *v1alpha1.ChaosWorkflow,
+) (*kube.Rejection, error) {
 	for i := range w.Spec.Experiments {
 		e, _, err := h.validators.Workflows.Experiment(ctx, w, &w.Spec.Experiments[i], "check")
 		if err != nil {
@@ -288,6 +306,7 @@ func (h *Handler) validateWorkflow(ctx context.Context, q *admissionv1.Admission
 			return no, err
 		}
 	}
+
 	no, err := h.validators.Workflows.Validate(ctx, w)
 	if no != nil && w.Spec.Suspend {
 		no.Transient = true // the workflow is checked again before it starts
@@ -303,7 +322,9 @@ func (h *Handler) resize(ctx context.Context, q *admissionv1.AdmissionRequest, z
 			return nil, fmt.Errorf("read object: %w", err)
 		}
 		if z.Spec.Abort && !was.Spec.Abort && lifecycle.ResizeFinished(was.Status.Phase) {
-			return kube.RejectTransient("Over", "the resize has already finished (%s), so abort rolls nothing back: create a new resize with the previous sizes", was.Status.Phase), nil
+			return kube.RejectTransient("Over",
+				"the resize has already finished (%s), so abort rolls nothing back: create a new resize with the previous sizes",
+				was.Status.Phase), nil
 		}
 		return nil, nil // nothing else can be changed
 	}
@@ -317,10 +338,12 @@ func (h *Handler) policy(ctx context.Context, q *admissionv1.AdmissionRequest, p
 	if err != nil {
 		return nil, err
 	}
+
 	all, err := h.inventory.Policies(ctx, p.Namespace)
 	if err != nil {
 		return nil, err
 	}
+
 	no := inventory.ValidatePolicy(p, all, own)
 	if no != nil && q.Operation != admissionv1.Create {
 		no.Transient = true
@@ -351,20 +374,26 @@ func (h *Handler) authorize(
 // authorizeFault rejects a fault that the user has no permission for. It checks faults that delete pods,
 // select peers in another namespace, or affect other namespaces on the same node. An empty policy means
 // all policies in the namespace.
-func (h *Handler) authorizeFault(ctx context.Context, q *admissionv1.AdmissionRequest, f *v1alpha1.Fault, policy string) (*kube.Rejection, error) {
+func (h *Handler) authorizeFault(
+	ctx context.Context, q *admissionv1.AdmissionRequest, f *v1alpha1.Fault, policy string,
+) (*kube.Rejection, error) {
 	who := cmp.Or(q.UserInfo.Username, "this user")
 	t := faultspec.Traffic(f)
 	switch {
 	case t != nil && t.PeerNamespace != "" && t.PeerNamespace != q.Namespace:
-		yes, err := h.kube.Allows(ctx, q.UserInfo, authorizationv1.ResourceAttributes{Namespace: t.PeerNamespace, Verb: "list", Resource: "pods"})
+		yes, err := h.kube.Allows(ctx, q.UserInfo,
+			authorizationv1.ResourceAttributes{Namespace: t.PeerNamespace, Verb: "list", Resource: "pods"})
 		if !yes && err == nil {
-			return kube.Reject("NotAllowed", "the fault's peers are pods in namespace %q, and %s has no permission to list pods there", t.PeerNamespace, who), nil
+			return kube.Reject("NotAllowed", "the fault's peers are pods in namespace %q, and %s has no permission to list pods there",
+				t.PeerNamespace, who), nil
 		}
 		return nil, err
 	case f.PodKill != nil:
-		yes, err := h.kube.Allows(ctx, q.UserInfo, authorizationv1.ResourceAttributes{Namespace: q.Namespace, Verb: "delete", Resource: "pods"})
+		yes, err := h.kube.Allows(ctx, q.UserInfo,
+			authorizationv1.ResourceAttributes{Namespace: q.Namespace, Verb: "delete", Resource: "pods"})
 		if !yes && err == nil {
-			return kube.Reject("NotAllowed", "podKill deletes pods, and %s has no permission to delete pods in namespace %q", who, q.Namespace), nil
+			return kube.Reject("NotAllowed", "podKill deletes pods, and %s has no permission to delete pods in namespace %q", who,
+				q.Namespace), nil
 		}
 		return nil, err
 	case lifecycle.NodeFault(f):
@@ -372,13 +401,22 @@ func (h *Handler) authorizeFault(ctx context.Context, q *admissionv1.AdmissionRe
 		if err != nil {
 			return nil, err
 		}
+
 		for _, namespace := range others {
-			yes, err := h.kube.Allows(ctx, q.UserInfo, authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "create", Group: v1alpha1.GroupVersion().Group, Resource: "chaosexperiments"})
+			yes, err := h.kube.Allows(ctx, q.UserInfo, authorizationv1.ResourceAttributes{
+				Namespace: namespace,
+				Verb:      "create",
+				Group:     v1alpha1.GroupVersion().Group,
+				Resource:  "chaosexperiments",
+			})
 			if err != nil {
 				return nil, err
 			}
+
 			if !yes {
-				return kube.Reject("NotAllowed", "a node fault can also affect databases in namespace %q, and %s has no permission to create experiments there", namespace, who), nil
+				return kube.Reject("NotAllowed",
+					"a node fault can also affect databases in namespace %q, and %s has no permission to create experiments there",
+					namespace, who), nil
 			}
 		}
 	}
@@ -392,7 +430,9 @@ func (h *Handler) colocatedNamespaces(ctx context.Context, namespace, policy str
 	if err != nil {
 		return nil, err
 	}
-	nodes, found := map[string]bool{}, map[string]bool{}
+
+	nodes := map[string]bool{}
+	found := map[string]bool{}
 	for i := range own {
 		if policy != "" && own[i].Name != policy {
 			continue
@@ -405,6 +445,7 @@ func (h *Handler) colocatedNamespaces(ctx context.Context, namespace, policy str
 			nodes[m.Pod.Spec.NodeName] = true
 		}
 	}
+
 	delete(nodes, "") // unscheduled pods have no node
 	for node := range nodes {
 		all, err := h.validators.Nodes.Declarations(ctx, node)
@@ -415,6 +456,7 @@ func (h *Handler) colocatedNamespaces(ctx context.Context, namespace, policy str
 			found[d.GetNamespace()] = true
 		}
 	}
+
 	delete(found, namespace)
 	return slices.Sorted(maps.Keys(found)), nil
 }

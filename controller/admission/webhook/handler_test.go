@@ -19,6 +19,7 @@ func TestStrangeRequestsAreNotAnswered(t *testing.T) {
 		h.ServeHTTP(out, httptest.NewRequest(http.MethodPost, "/here", bytes.NewReader([]byte(body))))
 		require.Equal(t, http.StatusBadRequest, out.Code, body)
 	}
+
 	out := httptest.NewRecorder()
 	h.ServeHTTP(out, httptest.NewRequest(http.MethodPost, "/", nil))
 	require.Equal(t, http.StatusNotFound, out.Code, "only the API server knows where to ask")

@@ -25,7 +25,8 @@ import (
 const (
 	// Name identifies the optional validating webhook. AdmissionName identifies the webhook of package
 	// admission. Each is the name of a Service, its endpoints and a ValidatingWebhookConfiguration.
-	Name, AdmissionName = "mooring-webhook", "mooring-admission"
+	Name          = "mooring-webhook"
+	AdmissionName = "mooring-admission"
 	// certificateFor is how long a certificate is used before it is replaced. Certificates are valid for
 	// a year.
 	certificateFor = 90 * 24 * time.Hour
@@ -85,10 +86,12 @@ func (reg *Registrar) renew() error {
 	if len(secret) == 0 {
 		secret = []byte(rand.Text())
 	}
+
 	c, err := newCredentials(secret, host, reg.now().Add(certificateFor))
 	if err != nil {
 		return fmt.Errorf("create the webhook's certificate: %w", err)
 	}
+
 	reg.current.Store(c)
 	return nil
 }
@@ -116,10 +119,13 @@ func (reg *Registrar) publish(ctx context.Context, configuration client.Object, 
 	} else if err != nil {
 		return fmt.Errorf("register the webhook: %w", err)
 	}
-	before, c := configuration.DeepCopyObject().(client.Object), reg.current.Load()
+
+	before := configuration.DeepCopyObject().(client.Object)
+	c := reg.current.Load()
 	set := func(to *admissionregistrationv1.WebhookClientConfig) {
 		if to.Service != nil {
-			to.CABundle, to.Service.Path = c.caBundle, new(c.path)
+			to.CABundle = c.caBundle
+			to.Service.Path = new(c.path)
 		}
 	}
 	switch o := configuration.(type) {
@@ -132,12 +138,14 @@ func (reg *Registrar) publish(ctx context.Context, configuration client.Object, 
 			set(&o.Webhooks[i].ClientConfig)
 		}
 	}
+
 	if equality.Semantic.DeepEqual(before, configuration) {
 		return nil
 	}
 	if err := reg.kube.Patch(ctx, configuration, client.StrategicMergeFrom(before)); err != nil {
 		return fmt.Errorf("set the webhook's CA bundle: %w", err)
 	}
+
 	reg.log.Info("webhook registered", "component", "webhook", "name", reg.name, "address", address, "port", reg.port)
 	return nil
 }

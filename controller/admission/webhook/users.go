@@ -43,7 +43,8 @@ func NewUsers(registrar *Registrar, names *requester.Registry, reg prometheus.Re
 // halt.
 func (u *Users) Review(_ context.Context, q *admissionv1.AdmissionRequest) *admissionv1.AdmissionResponse {
 	response := &admissionv1.AdmissionResponse{Allowed: true}
-	user, dryRun := q.UserInfo.Username, q.DryRun != nil && *q.DryRun
+	user := q.UserInfo.Username
+	dryRun := q.DryRun != nil && *q.DryRun
 	if dryRun && u.names.IsController(user) {
 		u.probed.Store(true)
 	}

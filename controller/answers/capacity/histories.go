@@ -31,7 +31,6 @@ func (all *histories) addHost(h *host) {
 	slices.SortStableFunc(*all, func(a, b charted) int { return a.Usage.CompareUrgency(b.Usage) })
 
 	first := (*all)[:0]
-
 	for _, c := range *all {
 		if len(first) < maxHistories && !slices.ContainsFunc(first, c.sameTrend) {
 			first = append(first, c)

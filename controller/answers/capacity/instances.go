@@ -91,7 +91,6 @@ func (in *instance) demandOf(peak int64, series trends.Series, valueOf func(*age
 	// Like any other pod, a server without a policy counts as constant.
 	if in.status.GetPolicy() == "" {
 		d.growth = forecast.Steady(0)
-
 		return d
 	}
 
@@ -109,12 +108,10 @@ func (in *instance) demandOf(peak int64, series trends.Series, valueOf func(*age
 		share = min(1, float64(own)/max(1, series.PeakSince(days[0].GetDay())))
 	case in.isReplica():
 		d.partial = true
-
 		return d
 	}
 
 	growth := series.Growth()
-
 	d.level = max(d.level, share*(series.Latest()+growth.Swing))
 	d.growth = growth.Times(share)
 	d.growth.Swing = 0

@@ -60,7 +60,6 @@ func (o *overview) newVolume(node string, fileSystem trends.FileSystem) *volume 
 	current.Peak = fileSystem.Used()
 
 	outlook := o.trends.Forecast(fileSystem, o.now)
-
 	dated := !outlook.Expected.IsZero() && (outlook.Observed >= day || outlook.Expected.Sub(o.now) < shortHorizon)
 	if !outlook.Complete && !dated {
 		outlook.Growth.Known = false
@@ -82,7 +81,6 @@ func (o *overview) claimOf(d trends.Directory) (name string, requested int64) {
 	}
 
 	name = pod.MountOf(d.Instance.GetContainer(), d.Volume.GetPath()).Claim
-
 	claim := o.cluster.Storage.Claim(pod.Namespace, name)
 	if claim == nil {
 		return name, 0

@@ -104,7 +104,8 @@ func (c *comparison) checkClients() {
 	if len(unexplained) > newcomers {
 		c.report.Clients = append(c.report.Clients, unexplained...)
 		if work != "" {
-			found.add(query.Unknown, "%s no longer connects, and %s: it may have ended, or be unable to connect", unexplained[0].Name(), work)
+			found.add(query.Unknown, "%s no longer connects, and %s: it may have ended, or be unable to connect",
+				unexplained[0].Name(), work)
 		}
 	}
 

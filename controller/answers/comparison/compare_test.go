@@ -289,9 +289,11 @@ func TestHarmfulChangesAreWorse(t *testing.T) {
 				l.Statements[0].ErrorShare += 0.012
 			}
 		}}, "fail"},
-		"a rare statement fails":             {onPrimary(func(l *timelines.Load) { l.Statements[2].ErrorShare = 0.04 }), "select count"},
-		"logins fail":                        {onPrimary(func(l *timelines.Load) { l.FailedConnections = 3 }), "logins or connections"},
-		"a client cannot return":             {onPrimary(func(l *timelines.Load) { l.Clients = l.Clients[:1] }), "deployment/batch .* no longer connects"},
+		"a rare statement fails": {onPrimary(func(l *timelines.Load) { l.Statements[2].ErrorShare = 0.04 }), "select count"},
+		"logins fail":            {onPrimary(func(l *timelines.Load) { l.FailedConnections = 3 }), "logins or connections"},
+		"a client cannot return": {
+			onPrimary(func(l *timelines.Load) { l.Clients = l.Clients[:1] }), "deployment/batch .* no longer connects",
+		},
 		"a client with pauses cannot return": {database{primary: batchComesUntil(0)}, "deployment/batch .* no longer connects"},
 		"a client cannot return to a database that was idle at first": {database{primary: func(l *timelines.Load, since time.Duration) {
 			if since < -90*time.Second {
@@ -302,9 +304,15 @@ func TestHarmfulChangesAreWorse(t *testing.T) {
 		}}, "deployment/batch .* no longer connects"},
 		"no client can return": {onPrimary(func(l *timelines.Load) { *l = timelines.Load{} }), "no longer connects"},
 
-		"a replica is gone":                {database{replica: afterwards(func(l *timelines.Load) { l.Down = true })}, "1 of its 2 copies; db-1"},
-		"a replica has stopped":            {database{replica: afterwards(func(l *timelines.Load) { l.CopyFault = "it does not replicate" })}, "replicate"},
-		"a replica has crashed repeatedly": {database{replica: restartsAt(0, time.Minute, 2*time.Minute, 3*time.Minute)}, "db-1 has restarted 4 times"},
+		"a replica is gone": {
+			database{replica: afterwards(func(l *timelines.Load) { l.Down = true })}, "1 of its 2 copies; db-1",
+		},
+		"a replica has stopped": {
+			database{replica: afterwards(func(l *timelines.Load) { l.CopyFault = "it does not replicate" })}, "replicate",
+		},
+		"a replica has crashed repeatedly": {
+			database{replica: restartsAt(0, time.Minute, 2*time.Minute, 3*time.Minute)}, "db-1 has restarted 4 times",
+		},
 
 		"a guard on the p99": {database{
 			primary: afterwards(func(l *timelines.Load) { l.Statements[2].CPU *= 1.15 }), guards: []string{"max-p99=110%"},
@@ -312,11 +320,12 @@ func TestHarmfulChangesAreWorse(t *testing.T) {
 		"a guard on the rate": {database{
 			primary: afterwards(func(l *timelines.Load) { scaleRates(l, 0.6) }), guards: []string{"min-rate = 80%"},
 		}, "rate"},
-		"a guard with a duration": {database{guards: []string{"max-p99=22ms,for=20s"}, primary: func(l *timelines.Load, since time.Duration) {
-			if since >= time.Minute && since < 90*time.Second {
-				l.Statements[2].CPU *= 1.2
-			}
-		}}, "for 30s"},
+		"a guard with a duration": {database{guards: []string{"max-p99=22ms,for=20s"},
+			primary: func(l *timelines.Load, since time.Duration) {
+				if since >= time.Minute && since < 90*time.Second {
+					l.Statements[2].CPU *= 1.2
+				}
+			}}, "for 30s"},
 	})
 }
 
@@ -335,8 +344,10 @@ func TestHarmlessChangesAreAsGood(t *testing.T) {
 		"a new report on a known table": {database: onPrimary(func(l *timelines.Load) {
 			l.Statements = append(l.Statements, timelines.Statement{Text: "select sum(balance) from account", Rate: 1, CPU: 0.3})
 		})},
-		"a reworded statement": {database: onPrimary(func(l *timelines.Load) { l.Statements[0].Text = "select balance, note from account where id = ?" })},
-		"a faster statement":   {database: onPrimary(func(l *timelines.Load) { l.Statements[2].CPU /= 10 })},
+		"a reworded statement": {
+			database: onPrimary(func(l *timelines.Load) { l.Statements[0].Text = "select balance, note from account where id = ?" }),
+		},
+		"a faster statement": {database: onPrimary(func(l *timelines.Load) { l.Statements[2].CPU /= 10 })},
 		"a few microseconds": {database: database{primary: func(l *timelines.Load, since time.Duration) {
 			l.Statements[0].CPU = 10e-6
 			if since >= 0 {
@@ -365,11 +376,12 @@ func TestHarmlessChangesAreAsGood(t *testing.T) {
 			}
 			l.Statements = append(l.Statements, wait)
 		}}},
-		"the nightly job slows it every day": {database: database{days: []int{1, 2, 7}, primary: func(l *timelines.Load, since time.Duration) {
-			if nightly(since) {
-				l.Statements[0].CPU *= 3
-			}
-		}}},
+		"the nightly job slows it every day": {database: database{days: []int{1, 2, 7},
+			primary: func(l *timelines.Load, since time.Duration) {
+				if nightly(since) {
+					l.Statements[0].CPU *= 3
+				}
+			}}},
 		"a heartbeat is slower": {database: database{primary: func(l *timelines.Load, since time.Duration) {
 			scaleRates(l, 10)
 			heartbeat := timelines.Statement{Text: "update heartbeat set at = ?", Rate: 1, CPU: 0.2 * millis}
@@ -408,7 +420,9 @@ func TestWithoutEvidenceTheVerdictIsUnknown(t *testing.T) {
 		}, "too few to exclude"},
 		"steps that are too long": {database{step: 10 * time.Minute, length: 20 * time.Minute}, "choose longer periods"},
 		"an agent is down":        {database{gap: "the agent did not respond in time"}, "history of db-1 is missing"},
-		"errors are encrypted":    {database{primary: func(l *timelines.Load, _ time.Duration) { l.Encrypted = true }}, "errors .* unknown"},
+		"errors are encrypted": {
+			database{primary: func(l *timelines.Load, _ time.Duration) { l.Encrypted = true }}, "errors .* unknown",
+		},
 		"a neighbor takes the CPUs": {
 			onPrimary(func(l *timelines.Load) { l.Statements[0].Contended = 5 * millis }), "CPUs that other pods use",
 		},
@@ -423,13 +437,14 @@ func TestWithoutEvidenceTheVerdictIsUnknown(t *testing.T) {
 			l.Clients = l.Clients[:1]
 			scaleRates(l, 0.5)
 		})}, "10.0.0.2 no longer connects"},
-		"a small client outside the cluster cannot connect": {database{endedClients: true, primary: func(l *timelines.Load, since time.Duration) {
-			l.Statements[2].CPU = millis
-			if since >= 0 {
-				l.Clients = l.Clients[:1]
-				l.Statements = l.Statements[:2]
-			}
-		}}, "10.0.0.2 no longer connects, and .select count.* no longer runs"},
+		"a small client outside the cluster cannot connect": {database{endedClients: true,
+			primary: func(l *timelines.Load, since time.Duration) {
+				l.Statements[2].CPU = millis
+				if since >= 0 {
+					l.Clients = l.Clients[:1]
+					l.Statements = l.Statements[:2]
+				}
+			}}, "10.0.0.2 no longer connects, and .select count.* no longer runs"},
 		"a client with pauses has not returned yet": {
 			database{primary: batchComesUntil(0), elapsed: 2 * time.Minute}, "deployment/batch .* has not connected yet",
 		},
@@ -468,7 +483,8 @@ func TestTheReportOfASwitchover(t *testing.T) {
 
 	assert.Equal(t, change.Add(50*time.Second), r.After.From, "the first step after the old primary's return")
 	require.Len(t, r.Changes, 3)
-	assert.Equal(t, query.Change{Time: change.Add(20 * time.Second), Kind: "failover", Member: "db-1", Detail: "became the primary"}, r.Changes[0])
+	assert.Equal(t, query.Change{Time: change.Add(20 * time.Second), Kind: "failover", Member: "db-1", Detail: "became the primary"},
+		r.Changes[0])
 
 	primary := query.Group{Role: state.RolePrimary}
 	assert.Equal(t, []query.Difference{

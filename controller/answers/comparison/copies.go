@@ -113,7 +113,8 @@ func (c *comparison) checkCopies() {
 				c.report.Copies = append(c.report.Copies, last)
 			}
 		}
-		found.add(query.Worse, "%s has %d of its %d copies; %s is lost: %s", cmp.Or(shard, "the database"), after, before, last.Pod, last.Reason)
+		found.add(query.Worse, "%s has %d of its %d copies; %s is lost: %s", cmp.Or(shard, "the database"), after, before, last.Pod,
+			last.Reason)
 	}
 	c.addCheck(checkCopies, found, fmt.Sprintf("%d at the end, and %d before", totalAfter, totalBefore))
 }

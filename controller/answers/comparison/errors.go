@@ -149,7 +149,8 @@ func (c *comparison) checkGroupErrors(found *findings, g query.Group) {
 		verdict = usual
 	}
 
-	message := fmt.Sprintf("%s of the calls on the %s fail, instead of %s", units.Percent(share), g, units.Percent(total.expected/max(1, total.calls)))
+	message := fmt.Sprintf("%s of the calls on the %s fail, instead of %s", units.Percent(share), g,
+		units.Percent(total.expected/max(1, total.calls)))
 	if culprit != "" {
 		message += ", most often " + culprit
 	}

@@ -113,7 +113,8 @@ func FindRecorded(changes []query.Change, kind string, within query.Span) (_ que
 		first := c
 		for _, earlier := range slices.Backward(changes[:i]) {
 			rolling := interrupts(c) && interrupts(earlier) && earlier.Kind != changeStart && first.Time.Sub(earlier.Time) <= maxPause
-			adjacent := (earlier.Kind == c.Kind || isByUser(earlier) && earlier.Kind != changeStart) && first.Time.Sub(earlier.Time) <= sameEvent
+			adjacent := (earlier.Kind == c.Kind || isByUser(earlier) && earlier.Kind != changeStart) &&
+				first.Time.Sub(earlier.Time) <= sameEvent
 			if (rolling || adjacent) && c.Time.Sub(earlier.Time) <= MaxTransition {
 				first = earlier
 			}

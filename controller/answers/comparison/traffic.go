@@ -54,7 +54,8 @@ func (c *comparison) checkTraffic() {
 	case before.timed < minMeasured:
 		found.add(query.Unknown, "only %s were measured before, and a comparison needs a minute", before.timed.Round(time.Second))
 	case !before.isUsed():
-		found.add(query.Unknown, "there was almost no traffic before: %.0f calls in %s", before.total.calls, before.timed.Round(time.Second))
+		found.add(query.Unknown, "there was almost no traffic before: %.0f calls in %s", before.total.calls,
+			before.timed.Round(time.Second))
 	case after.timed < minMeasured:
 		found.add(query.Unknown, "only %s have been measured since, and a comparison needs a minute", after.timed.Round(time.Second))
 	case after.total.calls > 0 && min(len(before.total.slices), len(after.total.slices)) < minSlices:

@@ -24,6 +24,7 @@ func indexClients(pods []corev1.Pod) clients {
 		if pod.Spec.HostNetwork || kube.PodTerminated(pod) {
 			continue
 		}
+
 		for _, ip := range append(kube.AllPodIPs(pod), pod.Status.PodIP) {
 			address, err := netip.ParseAddr(ip)
 			if other, taken := c[address]; taken && other != pod {
@@ -47,9 +48,11 @@ func (c clients) resolve(r *agentpb.SessionsReply) {
 	for _, s := range r.GetSessions() {
 		resolve(s)
 	}
+
 	for _, link := range r.GetBlocking().GetChain() {
 		resolve(link.GetSession())
 	}
+
 	for _, l := range r.GetLoad() {
 		if l.GetDimension() == "client" {
 			l.Workload = c.workload(l.GetName(), now)
@@ -87,11 +90,13 @@ func (c clients) workload(client string, at time.Time) string {
 	if withPort, err := netip.ParseAddrPort(client); err == nil {
 		address = withPort.Addr()
 	}
+
 	pod := c[address.Unmap()]
 	// The session of a deleted pod can stay open after another pod got its address.
 	if pod == nil || pod.CreationTimestamp.After(at) {
 		return ""
 	}
+
 	owner := metav1.GetControllerOf(pod)
 	if owner == nil {
 		return "pod/" + pod.Name

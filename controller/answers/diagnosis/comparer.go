@@ -118,6 +118,7 @@ func (c *Comparer) updateLayouts(ctx context.Context, policies []v1alpha1.Databa
 		p := &policies[i]
 		byNamespace[p.Namespace] = append(byNamespace[p.Namespace], p.ResourceVersion)
 	}
+
 	layouts := map[string]layout{}
 	for namespace, versions := range byNamespace {
 		slices.Sort(versions)
@@ -132,6 +133,7 @@ func (c *Comparer) updateLayouts(ctx context.Context, policies []v1alpha1.Databa
 		}
 		layouts[namespace] = l
 	}
+
 	c.layouts = layouts
 	return nil
 }
@@ -147,6 +149,7 @@ func comparedCopies(servers []inventory.Server, policies []v1alpha1.DatabasePoli
 			})
 		}
 	}
+
 	for name, copies := range databases {
 		databases[name] = slices.Compact(copies) // a pod can have several servers
 		if !slices.ContainsFunc(copies, func(x placedCopy) bool { return x.shard != copies[0].shard }) {
@@ -176,7 +179,8 @@ func isDeclaredShard(x inventory.Server, policies []v1alpha1.DatabasePolicy) boo
 }
 
 func (c *Comparer) compare(namespace string, placed []placedCopy, found comparisons) {
-	copies, ids := make([]explain.ShardCopy, len(placed)), make([]string, len(placed))
+	copies := make([]explain.ShardCopy, len(placed))
+	ids := make([]string, len(placed))
 	for i, x := range placed {
 		in := c.instanceOf(namespace, x)
 		ids[i] = in.GetId()
@@ -186,6 +190,7 @@ func (c *Comparer) compare(namespace string, placed []placedCopy, found comparis
 			copies[i].Load = nil // unrelated applications send the same commands
 		}
 	}
+
 	for i, comparison := range explain.CompareShards(copies) {
 		found.set(placed[i].node, ids[i], comparison)
 	}

@@ -204,7 +204,8 @@ func selectDatabase(all []inventory.Server, namespace string, spec query.Compare
 	}
 
 	if len(selected) == 0 {
-		return "", nil, fmt.Errorf("%w as %q in namespace %q: list them with `kubectl mooring instances -n %[3]s`", ErrNoInstance, name, namespace)
+		return "", nil, fmt.Errorf("%w as %q in namespace %q: list them with `kubectl mooring instances -n %[3]s`", ErrNoInstance, name,
+			namespace)
 	}
 	return name, selected, nil
 }
@@ -230,7 +231,8 @@ func (d *comparedDatabase) choosePeriods(ctx context.Context, spec query.Compare
 	}
 
 	end := cmp.Or(settled, start.To.Add(comparison.MaxTransition)).Add(length)
-	changes, err := d.readCourse(ctx, query.Span{From: start.From.Add(-length), To: slices.MinFunc([]time.Time{end, now}, time.Time.Compare)})
+	changes, err := d.readCourse(ctx,
+		query.Span{From: start.From.Add(-length), To: slices.MinFunc([]time.Time{end, now}, time.Time.Compare)})
 	return comparison.Around(start, settled, length, changes, now), err
 }
 

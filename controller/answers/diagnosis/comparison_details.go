@@ -59,7 +59,8 @@ func (d *comparedDatabase) addDetails(ctx context.Context, r *query.Comparison) 
 	}
 	hasCatalog := slices.ContainsFunc(d.servers, func(x *compared) bool { return state.Engine(x.After.GetEngine()).Catalog() != "" })
 	if hasCatalog && len(r.Statements) > 0 && lacksPlan(r.Statements[0]) {
-		r.Notes = append(r.Notes, "no plan is known for the slower statement: `kubectl mooring query-plan POD "+r.Statements[0].Digest+"` says why")
+		r.Notes = append(r.Notes,
+			"no plan is known for the slower statement: `kubectl mooring query-plan POD "+r.Statements[0].Digest+"` says why")
 	}
 }
 

@@ -73,7 +73,8 @@ func (p *period) newCompared(x inventory.Server, isFormer bool) *compared {
 	for _, s := range p.shards {
 		for _, m := range s.Members {
 			usable := []v1alpha1.CopyState{
-				v1alpha1.CopyCurrent, v1alpha1.CopyAssumed, v1alpha1.CopyUnknown, v1alpha1.CopyPassive, v1alpha1.CopyNoData, v1alpha1.CopyRemoved,
+				v1alpha1.CopyCurrent, v1alpha1.CopyAssumed, v1alpha1.CopyUnknown, v1alpha1.CopyPassive, v1alpha1.CopyNoData,
+				v1alpha1.CopyRemoved,
 			}
 			if m.Pod == x.Pod.Name && !slices.Contains(usable, m.Copy) {
 				c.Lost = "its copy is " + string(m.Copy)
@@ -228,7 +229,9 @@ func (d *comparedDatabase) readPeriods(ctx context.Context, p comparison.Periods
 	})
 }
 
-func (d *comparedDatabase) readPair(ctx context.Context, x *compared, p comparison.Periods, age int, parts uint32) (comparison.Pair, error) {
+func (d *comparedDatabase) readPair(
+	ctx context.Context, x *compared, p comparison.Periods, age int, parts uint32,
+) (comparison.Pair, error) {
 	read := func(span query.Span) (*agentpb.Timeline, error) {
 		span.From = span.From.Add(-time.Duration(age) * day)
 		span.To = span.To.Add(-time.Duration(age) * day)

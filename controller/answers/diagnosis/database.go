@@ -29,6 +29,7 @@ func (s Service) Database(ctx context.Context, namespace string, request query.P
 	if spec.Database == "" || spec.Pod != "" {
 		return nil, errors.New("a query of type Database requires spec.database, and takes no spec.pod")
 	}
+
 	reply, err := s.ask(ctx, namespace, spec)
 	if err != nil {
 		return nil, err
@@ -36,6 +37,7 @@ func (s Service) Database(ctx context.Context, namespace string, request query.P
 	if len(reply.Databases) == 0 {
 		return nil, fmt.Errorf("%w in database %q of namespace %q", ErrNoInstance, spec.Database, namespace)
 	}
+
 	d := reply.Databases[0]
 	if spec.Digest == "" {
 		s.addIncidents(ctx, namespace, spec, d)
@@ -62,11 +64,14 @@ func (p *period) summedDatabases(
 	if spec.Database != "" {
 		return map[string][]inventory.Server{spec.Database: membersOf(all, spec.Database)}
 	}
+
 	sizes := map[string]int{}
 	for _, x := range selected {
 		sizes[x.Database]++
 	}
-	summed, sharded := map[string][]inventory.Server{}, comparedCopies(selected, nil)
+
+	summed := map[string][]inventory.Server{}
+	sharded := comparedCopies(selected, nil)
 	for name, size := range sizes {
 		troubled := slices.ContainsFunc(p.shards, func(s storedShard) bool { return s.Database == name && s.incident() != nil })
 		if name != "" && (spec.Type == v1alpha1.QueryDiagnose || sharded[name] != nil || troubled || size > maxTopServers) {
@@ -97,11 +102,13 @@ func (s Service) addDatabases(
 	if spec.Type == v1alpha1.QueryTop && spec.At == nil {
 		spec.WindowSeconds = liveTopSeconds
 	}
+
 	spec.Type = v1alpha1.QueryDiagnose
 	p, err := s.periodOf(ctx, namespace, spec)
 	if err != nil {
 		return err
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(summed)) {
 		members := s.measure(ctx, summed[name], former, spec, p)
 		d := &query.Database{Name: name, Live: spec.At == nil}
@@ -110,6 +117,7 @@ func (s Service) addDatabases(
 		for _, m := range members {
 			m.addDowntime(d.From, d.To, p.outages)
 		}
+
 		addFindings(d, members, reply)
 		addMembers(d, members)
 		p.addShardStates(d)
@@ -152,7 +160,8 @@ func addMembers(d *query.Database, members []*measured) {
 		d.Gaps = append(d.Gaps, m.gaps...)
 		switch last := len(shards) - 1; {
 		case state.Engine(m.Instance.GetEngine()).Traits().Stateless || m.Gateway():
-			d.Gateways, gateways = append(d.Gateways, m.describe(d.From, d.To)), append(gateways, []*measured{m})
+			d.Gateways = append(d.Gateways, m.describe(d.From, d.To))
+			gateways = append(gateways, []*measured{m})
 		case isConfigServer(m.Server):
 			d.ConfigServers = append(d.ConfigServers, m.describe(d.From, d.To))
 		case last >= 0 && m.Shard != "" && shards[last][0].Shard == m.Shard:
@@ -161,11 +170,15 @@ func addMembers(d *query.Database, members []*measured) {
 			shards = append(shards, []*measured{m})
 		}
 	}
+
 	for _, copies := range shards {
 		d.Shards = append(d.Shards, sumShard(copies[0].Shard, copies, d.From, d.To))
 	}
-	d.Statements, d.ShardSeries = sumStatements(shards), sumSeries(slices.Concat(shards...), d.From, d.To)
-	d.GatewayStatements, d.GatewaySeries = sumStatements(gateways), sumSeries(slices.Concat(gateways...), d.From, d.To)
+
+	d.Statements = sumStatements(shards)
+	d.ShardSeries = sumSeries(slices.Concat(shards...), d.From, d.To)
+	d.GatewayStatements = sumStatements(gateways)
+	d.GatewaySeries = sumSeries(slices.Concat(gateways...), d.From, d.To)
 }
 
 // measuredPeriod omits the time before the first member's history starts, and includes all that an agent has widened.

@@ -33,6 +33,7 @@ func addFindings(d *query.Database, members []*measured, reply *query.Reply) {
 			add(m.Name, f)
 		}
 	}
+
 	for _, l := range reply.Layers {
 		if !slices.ContainsFunc(l.Value.GetDataNodes(), func(n *agentpb.LayerMember) bool { return health[n.GetName()] != "" }) {
 			continue
@@ -45,11 +46,13 @@ func addFindings(d *query.Database, members []*measured, reply *query.Reply) {
 			}
 		}
 	}
+
 	inFront := map[string]bool{"": true} // the comparison of layers is about gateways
 	for _, m := range members {
 		m.health = health[m.Name]
 		inFront[m.Name] = m.Gateway()
 	}
+
 	isCause := func(x query.MemberFinding) bool {
 		return !inFront[x.Member] || !explain.IsGatewaySymptom(x.Finding.Value.GetKind())
 	}
@@ -59,7 +62,8 @@ func addFindings(d *query.Database, members []*measured, reply *query.Reply) {
 			return ordering.TrueFirst(is(a.Finding.Value), is(b.Finding.Value))
 		}
 		return cmp.Or(first(d.Counts), first(func(f *agentpb.Finding) bool { return f.GetKind() == policy.KindMemberDown }),
-			ordering.TrueFirst(isCause(a), isCause(b)), query.CompareHealth(health[a.Member], health[b.Member]), first(explain.ComparesShards))
+			ordering.TrueFirst(isCause(a), isCause(b)), query.CompareHealth(health[a.Member], health[b.Member]),
+			first(explain.ComparesShards))
 	})
 	d.Findings = d.Findings[:min(len(d.Findings), maxDatabaseFindings)]
 }
@@ -71,12 +75,14 @@ func (m *measured) findings(reply *query.Reply, live bool) (all []*agentpb.Findi
 	diagnosed := false
 	for _, in := range reply.Instances {
 		if page := in.Diagnosis.Value.GetExplain(); page != nil && slices.Contains(m.names, in.Name) {
-			all, diagnosed = append(all, page.GetFindings()...), true
+			all = append(all, page.GetFindings()...)
+			diagnosed = true
 			if verdict.GetValue() != agentpb.VerdictUnknown {
 				verdict = page.GetVerdict()
 			}
 		}
 	}
+
 	status := m.Instance.GetDiagnosis()
 	// The pages of a pod that has moved include one from its former node, which says nothing about the present.
 	if live && (verdict == nil || len(m.names) > 1) {
@@ -90,9 +96,11 @@ func (m *measured) findings(reply *query.Reply, live bool) (all []*agentpb.Findi
 			})
 		}
 	}
+
 	if live {
 		verdict = m.WithClients(verdict)
 	}
+
 	switch {
 	case m.err != nil, live && m.State.Lost:
 		m.reason = "its agent does not answer; check its node"

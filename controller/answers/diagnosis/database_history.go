@@ -16,7 +16,10 @@ import (
 )
 
 // These limit the reply for a large database. The latest are kept.
-const maxChanges, maxIncidents = 100, 100
+const (
+	maxChanges   = 100
+	maxIncidents = 100
+)
 
 // sameFailover is how far apart the label, the server and the controller can report one promotion.
 const sameFailover = time.Minute
@@ -27,8 +30,11 @@ func sumSeries(members []*measured, from, to time.Time) *query.Series {
 	if s.Total == nil {
 		return nil
 	}
+
 	for start, end := range partsOf(from, to) {
-		calls, latency, errors := float32(unknown), float32(unknown), float32(unknown)
+		calls := float32(unknown)
+		latency := float32(unknown)
+		errors := float32(unknown)
 		if a := sumMeasured(members, start, end); a != nil {
 			calls = shortFloat(a.CallsPerSecond)
 			if a.MeanSeconds > 0 {
@@ -38,7 +44,10 @@ func sumSeries(members []*measured, from, to time.Time) *query.Series {
 				errors = shortFloat(a.ErrorsPerSecond)
 			}
 		}
-		s.Calls, s.Latency, s.Errors = append(s.Calls, calls), append(s.Latency, latency), append(s.Errors, errors)
+
+		s.Calls = append(s.Calls, calls)
+		s.Latency = append(s.Latency, latency)
+		s.Errors = append(s.Errors, errors)
 	}
 	return s
 }
@@ -60,20 +69,24 @@ func (p *period) addChanges(d *query.Database, members []*measured, reply *query
 			add(query.Change{Time: f.Time.Time, Kind: query.ChangeFailover, Member: s.Primary, Detail: detail})
 		}
 	}
+
 	for _, in := range reply.Instances {
 		i := slices.IndexFunc(members, func(m *measured) bool { return slices.Contains(m.names, in.Name) })
 		if i < 0 {
 			continue
 		}
+
 		for _, c := range in.Diagnosis.Value.GetExplain().GetChanges() {
 			x := query.Change{Time: c.GetTime().AsTime(), Kind: c.GetKind(), Member: members[i].Name, Detail: c.GetDetail()}
 			promoted := x.Kind == string(state.ChangeRole) && x.Detail == "from "+state.RoleReplica+" to "+state.RolePrimary
 			if promoted && !p.splitsShard(members[i], x.Time) {
-				x.Kind, x.Detail = query.ChangeFailover, x.Member+" became the primary"
+				x.Kind = query.ChangeFailover
+				x.Detail = x.Member + " became the primary"
 			}
 			add(x)
 		}
 	}
+
 	// A migration on every shard must not displace a failover.
 	slices.SortStableFunc(d.Changes, func(a, b query.Change) int {
 		return cmp.Or(ordering.TrueFirst(a.Kind == query.ChangeFailover, b.Kind == query.ChangeFailover), b.Time.Compare(a.Time))
@@ -94,7 +107,8 @@ func (p *period) splitsShard(m *measured, at time.Time) bool {
 func (s Service) addIncidents(ctx context.Context, namespace string, spec question, d *query.Database) {
 	d.WholeHistory = len(d.Members()) <= maxTopServers
 	if d.WholeHistory {
-		spec.At, spec.WindowSeconds = nil, historySeconds
+		spec.At = nil
+		spec.WindowSeconds = historySeconds
 	}
 
 	var all []query.MemberFinding
@@ -112,7 +126,8 @@ func (s Service) addIncidents(ctx context.Context, namespace string, spec questi
 		}
 	}
 	slices.SortStableFunc(all, func(a, b query.MemberFinding) int {
-		x, y := a.Finding.Value, b.Finding.Value
+		x := a.Finding.Value
+		y := b.Finding.Value
 		return cmp.Or(ordering.TrueFirst(x.GetUntil() == nil, y.GetUntil() == nil), y.GetSince().AsTime().Compare(x.GetSince().AsTime()))
 	})
 	d.Incidents = all[:min(len(all), maxIncidents)]

@@ -79,13 +79,16 @@ func (s Service) addHistory(
 	if x.Pod.Spec.NodeName == "" {
 		return errNotScheduled
 	}
+
 	r := diagnoseRequest(x, spec, p)
-	r.LoadOnly, r.AllDigests = true, true
+	r.LoadOnly = true
+	r.AllDigests = true
 	reply, err := s.Agents.Diagnose(ctx, x.Pod.Spec.NodeName, r)
 	m.widened = m.widened || reply.GetExplain().GetWidened()
 	var covered float64
 	for _, step := range reply.GetSteps() {
-		start, length := step.GetStart().AsTime(), step.GetLength().AsDuration()
+		start := step.GetStart().AsTime()
+		length := step.GetLength().AsDuration()
 		covered += length.Seconds()
 		m.uptimes = append(m.uptimes, uptime{start, start.Add(length), x.Pod.Spec.NodeName, step.GetRestarts() > 0})
 		if !step.GetStatements() || length <= 0 {
@@ -94,6 +97,7 @@ func (s Service) addHistory(
 		m.seconds += length.Seconds()
 		m.steps = append(m.steps, timedStep{start, start.Add(length), activityOf(step)})
 	}
+
 	for _, d := range reply.GetDigests() {
 		m.digests[d.GetId()] = m.digests[d.GetId()].plus(totalOf(d), covered)
 	}
@@ -102,7 +106,9 @@ func (s Service) addHistory(
 
 // activityOf returns the rates of a step in which statements were timed.
 func activityOf(step *agentpb.HistoryStep) query.Activity {
-	seconds, calls, u := step.GetLength().AsDuration().Seconds(), float64(step.GetCalls()), step.GetUnread()
+	seconds := step.GetLength().AsDuration().Seconds()
+	calls := float64(step.GetCalls())
+	u := step.GetUnread()
 	unread := state.Unread{Encrypted: u.GetEncrypted(), Compressed: u.GetCompressed(), Paused: u.GetPaused(), Missed: u.GetMissed()}
 	a := query.Activity{
 		Load:           explain.TimeSplitOf(cmp.Or(step.GetLoad(), step.GetTimeSplit())).Total().Seconds() / seconds,
@@ -145,6 +151,7 @@ func (m *measured) between(from, to time.Time) *query.Activity {
 	if seconds == 0 {
 		return nil
 	}
+
 	average.add(sum.Activity, 1/seconds)
 	return &average.Activity
 }

@@ -59,8 +59,10 @@ func (p *period) addShardStates(d *query.Database) {
 		}
 		addShardState(d, s)
 	}
+
 	slices.SortStableFunc(found, func(a, b query.MemberFinding) int {
-		x, y := a.Finding.Value, b.Finding.Value
+		x := a.Finding.Value
+		y := b.Finding.Value
 		return cmp.Or(ordering.TrueFirst(d.Counts(x), d.Counts(y)), query.CompareHealth(x.Severity, y.Severity))
 	})
 	others := slices.DeleteFunc(d.Findings, func(x query.MemberFinding) bool {
@@ -98,7 +100,8 @@ func addShardState(d *query.Database, s storedShard) {
 		return // it was removed, or it has the configuration servers
 	}
 	if i < 0 {
-		i, d.Shards = len(d.Shards), append(d.Shards, sumShard(s.Name, nil, d.From, d.To))
+		i = len(d.Shards)
+		d.Shards = append(d.Shards, sumShard(s.Name, nil, d.From, d.To))
 	}
 	shard := &d.Shards[i]
 

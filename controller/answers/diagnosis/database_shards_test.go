@@ -29,7 +29,9 @@ func (a *historyAgents) Diagnose(ctx context.Context, node string, r *agentpb.Di
 		return nil, err
 	}
 	for _, s := range reply.Steps {
-		s.Errors, s.Unread, s.Mean = 10, &agentpb.Unread{}, durationpb.New(a.mean(node))
+		s.Errors = 10
+		s.Unread = &agentpb.Unread{}
+		s.Mean = durationpb.New(a.mean(node))
 	}
 
 	reply.Detail = r.Digest != ""
@@ -47,21 +49,27 @@ func (a *historyAgents) Diagnose(ctx context.Context, node string, r *agentpb.Di
 // twoShards stores the shards s0 and s1 with two members each, of which the first few have a pod.
 func twoShards(a *historyAgents, pods int, edit func(*v1alpha1.DatabasePolicyStatus)) Service {
 	p := fixture.Policy()
-	p.Spec.ClusterLabel, p.Spec.ShardLabel = "", "shard"
+	p.Spec.ClusterLabel = ""
+	p.Spec.ShardLabel = "shard"
 	objects := []client.Object{p, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "db"}}}
 	for i := range 4 {
-		pod, shard := fixture.Pod(i), fmt.Sprint("s", i/2)
-		pod.Spec.NodeName, pod.Labels["shard"] = fmt.Sprint("n", i), shard
+		pod := fixture.Pod(i)
+		shard := fmt.Sprint("s", i/2)
+		pod.Spec.NodeName = fmt.Sprint("n", i)
+		pod.Labels["shard"] = shard
 		member := v1alpha1.ShardMember{Pod: pod.Name, Node: pod.Spec.NodeName, Copy: v1alpha1.CopyMissing, Since: metav1.Now()}
 		if i < pods {
-			objects, member.Copy = append(objects, pod), v1alpha1.CopyCurrent
+			objects = append(objects, pod)
+			member.Copy = v1alpha1.CopyCurrent
 		}
+
 		if i%2 == 0 {
 			p.Status.ShardStates = append(p.Status.ShardStates,
 				v1alpha1.ShardStatus{Name: shard, Cluster: shard, Database: "pg", State: v1alpha1.ShardWritable})
 		}
 		p.Status.ShardStates[i/2].Members = append(p.Status.ShardStates[i/2].Members, member)
 	}
+
 	edit(&p.Status)
 	return Service{inventory.New(fixture.Client(objects...), a, inventory.AgentLocation{}), a}
 }

@@ -21,7 +21,8 @@ type digestTotal struct {
 func totalOf(d *agentpb.DigestLoad) digestTotal {
 	t := digestTotal{text: d.GetText(), load: d.GetLoad(), calls: d.GetCallsPerSecond()}
 	if d.GetMean() != nil {
-		t.timed, t.busy = t.calls, t.calls*d.GetMean().AsDuration().Seconds()
+		t.timed = t.calls
+		t.busy = t.calls * d.GetMean().AsDuration().Seconds()
 	}
 	return t
 }
@@ -41,6 +42,7 @@ func sumStatements(shards [][]*measured) (all []query.Statement) {
 			totals[id] = totals[id].plus(t, m.perSecond())
 		}
 	}
+
 	ids := slices.SortedFunc(maps.Keys(totals), func(a, b string) int {
 		return cmp.Or(cmp.Compare(totals[b].load, totals[a].load), cmp.Compare(a, b))
 	})
@@ -67,6 +69,7 @@ func spreadOf(id string, total digestTotal, shards [][]*measured) query.Statemen
 			s.Loads = append(s.Loads, unknown)
 			continue
 		}
+
 		s.Shards++
 		s.Loads = append(s.Loads, shortFloat(own.load))
 		heaviest := slices.MaxFunc(copies, func(a, b *measured) int { return cmp.Compare(a.digests[id].load, b.digests[id].load) })
@@ -82,6 +85,7 @@ func spreadOf(id string, total digestTotal, shards [][]*measured) query.Statemen
 			raise(&s.Slowest, own.busy/own.timed)
 		}
 	}
+
 	if len(means) > 1 {
 		slices.Sort(means)
 		s.MedianSeconds = means[(len(means)-1)/2]

@@ -42,11 +42,13 @@ type shardAgents struct {
 
 func shardedInventory(a *shardAgents) *inventory.Inventory {
 	policy := fixture.Policy()
-	policy.Spec.ClusterLabel, policy.Spec.ShardLabel = "", "shard"
+	policy.Spec.ClusterLabel = ""
+	policy.Spec.ShardLabel = "shard"
 	objects := []client.Object{policy, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "db"}}}
 	for i := range largeDatabase {
 		p := fixture.Pod(i)
-		p.Spec.NodeName, p.Labels["shard"] = fmt.Sprint("n", i), fmt.Sprint("s", i/2)
+		p.Spec.NodeName = fmt.Sprint("n", i)
+		p.Labels["shard"] = fmt.Sprint("s", i/2)
 		objects = append(objects, p)
 	}
 	return inventory.New(fixture.Client(objects...), a, inventory.AgentLocation{})
@@ -63,6 +65,7 @@ func (a *shardAgents) Status(node string) (fleet.Status, error) {
 	if node == a.lost {
 		return fleet.Status{}, &fleet.Error{Node: node, Reason: fleet.Unreachable}
 	}
+
 	pod := strings.Replace(node, "n", "pg-", 1)
 	load := &agentpb.ShardLoad{
 		Length: 30, CallsPerSecond: 500, Waits: make([]float32, len(state.WaitClasses())), Digests: []uint64{1},
@@ -83,18 +86,21 @@ func (a *shardAgents) Diagnose(_ context.Context, node string, r *agentpb.Diagno
 	if _, err := a.Status(node); err != nil {
 		return nil, err
 	}
+
 	reply := &agentpb.DiagnoseReply{Explain: &agentpb.ExplainReply{Verdict: a.verdicts[node]}}
 	if node == a.slow {
 		reply.Explain.Findings = []*agentpb.Finding{
 			{Kind: "cpu-throttled", Severity: "critical"}, {Kind: "slow-shard", Severity: "warning", Title: "slow"},
 		}
 	}
+
 	for age := r.Since.AsDuration(); age > 0; age -= compareInterval {
 		reply.Steps = append(reply.Steps, &agentpb.HistoryStep{
 			Start: timestamppb.New(time.Now().Add(-age)), Length: durationpb.New(compareInterval), Statements: true,
 			Calls: 5000, Load: &agentpb.TimeSplit{Cpu: durationpb.New(5000 * a.mean(node))},
 		})
 	}
+
 	for i := range 50 {
 		mean := a.mean(node)
 		reply.Digests = append(reply.Digests, &agentpb.DigestLoad{

@@ -68,6 +68,7 @@ func (agents) Sessions(_ context.Context, node string, r *agentpb.SessionsReques
 	case "n2":
 		return nil, &fleet.Error{Node: node, Reason: fleet.Unreachable}
 	}
+
 	return &agentpb.SessionsReply{
 		Instance: r.Instance, Time: timestamppb.Now(),
 		Sessions: []*agentpb.Session{{Client: "10.0.0.1:1"}, {Client: "10.0.0.2:1"}},
@@ -79,7 +80,9 @@ func (agents) Sessions(_ context.Context, node string, r *agentpb.SessionsReques
 func (agents) History(_ context.Context, _ string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
 	h := &agentpb.HistoryReply{Workload: &agentpb.Workload{Length: durationpb.New(time.Minute), Endpoints: []uint64{1}}}
 	if r.Instance == "db/pooler/server" {
-		h.Engine, h.Workload.Endpoints, h.Workload.Backends = "pgbouncer", nil, []*agentpb.Backend{{Endpoints: []uint64{1}}}
+		h.Engine = "pgbouncer"
+		h.Workload.Endpoints = nil
+		h.Workload.Backends = []*agentpb.Backend{{Endpoints: []uint64{1}}}
 	}
 	return h, nil
 }
@@ -158,6 +161,7 @@ func TestWorkloads(t *testing.T) {
 	for i := range 8 {
 		pods = append(pods, *pod("db", fmt.Sprint("p", i), fmt.Sprint("10.0.0.", i)))
 	}
+
 	pods[0].OwnerReferences = []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "web-5d8f", Controller: new(true)}}
 	pods[0].Labels = map[string]string{"pod-template-hash": "5d8f"}
 	pods[1].OwnerReferences = []metav1.OwnerReference{{Kind: "Job", Name: "report", Controller: new(true)}}

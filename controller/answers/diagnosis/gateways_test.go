@@ -13,13 +13,17 @@ import (
 )
 
 func TestGatewaysAreLinkedByPolicyOrLabels(t *testing.T) {
-	pooler, proxy, first := pod("db", "pooler", ""), pod("db", "proxy", ""), fixture.Pod(0)
+	pooler := pod("db", "pooler", "")
+	proxy := pod("db", "proxy", "")
+	first := fixture.Pod(0)
 	pooler.Labels = map[string]string{"cnpg.io/podRole": "pooler", "cnpg.io/cluster": "orders"}
 	first.Labels["cnpg.io/cluster"] = "orders"
 	proxy.Labels = map[string]string{"app": "proxy"}
 	policy := fixture.Policy()
-	policy.Name, policy.Spec.Selector.MatchLabels = "proxy", proxy.Labels
-	policy.Spec.Engine, policy.Spec.Database = "postgresql-gateway", "pg"
+	policy.Name = "proxy"
+	policy.Spec.Selector.MatchLabels = proxy.Labels
+	policy.Spec.Engine = "postgresql-gateway"
+	policy.Spec.Database = "pg"
 
 	c := fixture.Client(fixture.Policy(), policy, first, fixture.Pod(1), pooler, proxy)
 	all, _, err := inventory.New(c, agents{}, inventory.AgentLocation{}).Servers(t.Context(), "db")

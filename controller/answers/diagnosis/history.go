@@ -39,7 +39,8 @@ func (s Service) periodOf(ctx context.Context, namespace string, spec question) 
 	if spec.Type == v1alpha1.QuerySessions || spec.Type == v1alpha1.QueryTop && spec.At == nil {
 		return p, nil
 	}
-	p.until, p.noText = cmp.Or(spec.At, new(metav1.Now())).Time, map[string]bool{}
+	p.until = cmp.Or(spec.At, new(metav1.Now())).Time
+	p.noText = map[string]bool{}
 
 	p.created, err = s.Inventory.NamespaceCreated(ctx, namespace)
 	if err != nil {
@@ -71,23 +72,27 @@ func (s Service) formerServers(
 	if p.until.IsZero() {
 		return nil, nil
 	}
+
 	byNode, err := s.Inventory.FormerInstances(ctx, namespace)
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		for _, in := range byNode[node] {
 			if !in.GetUntil().AsTime().After(p.since) || !in.GetSince().AsTime().Before(p.until) {
 				continue
 			}
+
 			x := formerServer(namespace, in.GetPod(), node, strings.TrimPrefix(in.GetPolicy(), namespace+"/"))
 			x.Instance = &agentpb.Instance{Id: in.GetId()}
 			if i := slices.IndexFunc(current, func(c inventory.Server) bool { return c.Pod.Name == in.GetPod() }); i >= 0 {
 				if current[i].Instance == nil && current[i].Pod.Spec.NodeName == node {
 					continue // the pod's own entry finds this history
 				}
-				x.Policy, x.Database = cmp.Or(current[i].Policy, x.Policy), current[i].Database
+				x.Policy = cmp.Or(current[i].Policy, x.Policy)
+				x.Database = current[i].Database
 			}
 			former = append(former, x)
 		}
 	}
+
 	former = s.withSilentNodes(namespace, p, p.withLostServers(namespace, current, former))
 	for i := range former {
 		former[i].Database = cmp.Or(former[i].Database, p.databaseOfPod(former[i].Pod.Name))

@@ -43,7 +43,10 @@ func (moved) ListIncidents(_ context.Context, node string, r *agentpb.ListIncide
 }
 
 func TestHistoryIsReadFromTheNodeThatHasIt(t *testing.T) {
-	const day, earlier = 24 * time.Hour, "pg-0 (earlier, on old)"
+	const (
+		day     = 24 * time.Hour
+		earlier = "pg-0 (earlier, on old)"
+	)
 	past := &metav1.Time{Time: time.Now().Add(-2 * time.Hour)}
 	for name, c := range map[string]struct {
 		spec
@@ -56,7 +59,8 @@ func TestHistoryIsReadFromTheNodeThatHasIt(t *testing.T) {
 		"a deleted pod":       {spec{Pod: "deleted", At: past}, day, []string{"deleted (earlier, on old)"}},
 		"recreated namespace": {spec{WindowSeconds: 7200}, time.Minute, []string{"pg-0"}},
 	} {
-		created, policy := metav1.NewTime(time.Now().Add(-c.namespaceAge)), fixture.Policy()
+		created := metav1.NewTime(time.Now().Add(-c.namespaceAge))
+		policy := fixture.Policy()
 		policy.Spec.Statements = &v1alpha1.StatementsSpec{Text: v1alpha1.TextOff}
 		client := fixture.Client(policy, fixture.Pod(0), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "old"}},
 			&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "db", CreationTimestamp: created}})

@@ -36,11 +36,13 @@ func (s Service) layers(
 	servers := candidates(all, selected)
 	members := s.members(ctx, servers, p)
 	declared := declaredLinks(servers, all)
-	compared, shown := map[string]bool{}, map[string]bool{}
+	compared := map[string]bool{}
+	shown := map[string]bool{}
 	for _, x := range selected {
 		if compared[clusterOf(x)] || shown[x.Name] {
 			continue
 		}
+
 		compared[clusterOf(x)] = true
 		for i := range members {
 			members[i].Selected = clusterOf(servers[i]) == clusterOf(x)
@@ -59,9 +61,11 @@ func (s Service) layers(
 // to a limit, the other servers with that protocol, because shards can be separate clusters.
 func candidates(all, selected []inventory.Server) []inventory.Server {
 	wireOf := func(x inventory.Server) state.Wire { return state.Engine(x.Instance.GetEngine()).Wire() }
-	wanted, wires := map[string]bool{}, map[state.Wire]bool{}
+	wanted := map[string]bool{}
+	wires := map[state.Wire]bool{}
 	for _, x := range selected {
-		wanted[clusterOf(x)], wires[wireOf(x)] = true, true
+		wires[wireOf(x)] = true
+		wanted[clusterOf(x)] = true
 	}
 	var own, gateways, others []inventory.Server
 	for _, x := range all {
@@ -102,6 +106,7 @@ func (s Service) members(ctx context.Context, servers []inventory.Server, p peri
 				Since: timestamppb.New(p.since), Until: timestamppb.New(p.until),
 			})
 		}
+
 		if allowance.Take(proto.Size(members[i].History)) != nil {
 			members[i].History = nil
 		}
@@ -117,11 +122,13 @@ func preferContinuous(reply *query.Reply, all []inventory.Server, live bool) {
 		if i < 0 {
 			continue
 		}
+
 		own := all[i].Instance.GetDiagnosis().GetFindings()
 		shown := slices.IndexFunc(reply.Instances, func(in query.Instance) bool { return in.Name == name })
 		if shown >= 0 {
 			own = reply.Instances[shown].Diagnosis.Value.GetExplain().GetFindings()
 		}
+
 		at := slices.IndexFunc(own, func(f *agentpb.Finding) bool { return explain.ComparesShards(f) && isProblem(f) })
 		obsolete := at >= 0 && (shown >= 0 || !own[at].Open()) || live && matchesPeersNow(all[i], all)
 		l.Value.Findings = slices.DeleteFunc(l.Value.Findings, func(f *agentpb.Finding) bool {

@@ -65,7 +65,8 @@ func (lc LoginChecker) check(ctx context.Context, x inventory.Server) (*agentpb.
 	if x.Instance == nil {
 		return &agentpb.CheckLoginReply{Error: "no agent reports a server in the pod"}, nil
 	}
-	return lc.Agents.CheckLogin(ctx, x.Pod.Spec.NodeName, &agentpb.CheckLoginRequest{Namespace: x.Pod.Namespace, Instance: x.Instance.GetId()})
+	return lc.Agents.CheckLogin(ctx, x.Pod.Spec.NodeName,
+		&agentpb.CheckLoginRequest{Namespace: x.Pod.Namespace, Instance: x.Instance.GetId()})
 }
 
 // addLogin adds the result of one member. Members with the same result share an entry.

@@ -112,13 +112,15 @@ func (p *period) addStates(spec question, all, selected []inventory.Server, repl
 	for i := range reply.Instances {
 		in := &reply.Instances[i]
 		x := selected[slices.IndexFunc(selected, func(x inventory.Server) bool { return x.Name == in.Name })]
-		in.Node, in.State = x.Pod.Spec.NodeName, string(x.State.Is)
+		in.Node = x.Pod.Spec.NodeName
+		in.State = string(x.State.Is)
 		if page := in.Diagnosis.Value.GetExplain(); page != nil && spec.At == nil {
 			page.Verdict = x.WithClients(page.GetVerdict())
 		}
 		if in.Error != "" && x.State.Lost {
 			in.Error = x.State.Reason
 		}
+
 		for j, o := range p.outages {
 			// Neither of two primaries is healthy, and a query for one member needs the state of its shard.
 			diverges := o.Kind == string(v1alpha1.ShardTwoPrimaries) && spec.Type == v1alpha1.QueryDiagnose
@@ -142,6 +144,7 @@ func (p *period) addFinding(spec question, in *query.Instance, o outage) {
 		d.Incidents.Items = append(d.Incidents.Items, &agentpb.Incident{Finding: o.finding()})
 		return
 	}
+
 	d.Explain = cmp.Or(d.Explain, &agentpb.ExplainReply{
 		Name: in.Name, Engine: string(o.policy.Spec.Engine), From: timestamppb.New(p.since), To: timestamppb.New(p.until),
 		NotMeasured: []string{"statements and resources: the node's agent has not provided them"},
@@ -154,9 +157,11 @@ func (p *period) addFinding(spec question, in *query.Instance, o outage) {
 	if o.Until == nil && o.Severity == agentpb.HealthCritical && policy.IsShardIncident(o.Incident) {
 		at = 0
 	}
+
 	if at < 0 {
 		at = len(d.Explain.Findings)
 	}
+
 	d.Explain.Findings = slices.Insert(d.Explain.Findings, at, o.finding())
 	if (o.Until == nil || spec.At != nil) && d.Explain.GetVerdict().GetValue() != agentpb.VerdictProblem {
 		d.Explain.Verdict = &agentpb.Verdict{Value: agentpb.VerdictProblem, Basis: agentpb.BasisFinding, Reason: o.Title}

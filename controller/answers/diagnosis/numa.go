@@ -81,7 +81,8 @@ func (p *Placements) nodesOf(ctx context.Context, namespace string, spec query.N
 		}
 	}
 	if len(nodes) == 0 && spec.Node != "" {
-		return nil, fmt.Errorf("%w on node %q: list the instances with `kubectl mooring instances -n %s`", ErrNoInstance, spec.Node, namespace)
+		return nil, fmt.Errorf("%w on node %q: list the instances with `kubectl mooring instances -n %s`", ErrNoInstance, spec.Node,
+			namespace)
 	}
 	return slices.Sorted(maps.Keys(nodes)), checkSelection(len(nodes), len(nodes), namespace, question{Selection: spec.Selection})
 }

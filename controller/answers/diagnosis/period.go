@@ -36,9 +36,13 @@ func (s Service) incidentList(ctx context.Context, namespace string, spec questi
 	if err != nil {
 		return []query.Instance{{Name: cmp.Or(spec.Pod, spec.Database), Error: err.Error()}}
 	}
+
 	for _, server := range r.Instances {
 		for _, in := range server.Diagnosis.Value.GetIncidents().GetItems() {
-			in.Finding.Evidence, in.Finding.Next, in.Finding.Advice, in.Blocking = nil, "", nil, nil
+			in.Finding.Evidence = nil
+			in.Finding.Next = ""
+			in.Finding.Advice = nil
+			in.Blocking = nil
 		}
 	}
 	return r.Instances

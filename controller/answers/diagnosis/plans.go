@@ -43,7 +43,8 @@ func (s Service) comparePlans(ctx context.Context, all []inventory.Server, p per
 			return f.GetKind() == explain.KindShard && f.GetUntil() == nil && agentpb.IsStatement(f.GetDigest())
 		}
 		findings := in.Diagnosis.Value.GetExplain().GetFindings()
-		slow, own := slices.IndexFunc(findings, isSlow), in.Plan.Value
+		slow := slices.IndexFunc(findings, isSlow)
+		own := in.Plan.Value
 		if len(own.GetPlans()) == 0 && (slow < 0 || own != nil) {
 			return
 		}

@@ -77,7 +77,8 @@ func (s Service) Records(ctx context.Context, namespace string, spec query.Recor
 	}
 
 	if wanted.Execution != nil { // the window finds the node that the pod was on
-		spec.At, spec.WindowSeconds = &metav1.Time{Time: wanted.Execution.Add(time.Minute)}, int32(2*time.Minute.Seconds())
+		spec.At = &metav1.Time{Time: wanted.Execution.Add(time.Minute)}
+		spec.WindowSeconds = int32(2 * time.Minute.Seconds())
 	}
 	current, pods, err := s.Inventory.Servers(ctx, namespace)
 	if err != nil {
@@ -105,9 +106,11 @@ func (s Service) Records(ctx context.Context, namespace string, spec query.Recor
 		Filter: filter, Slowest: wanted.Slowest, Limit: uint32(cmp.Or(wanted.Limit, defaultRecords)), GroupBy: wanted.GroupBy,
 		Uncounted: wanted.Uncounted,
 	}
-	since, until := p.since, p.until
+	since := p.since
+	until := p.until
 	if wanted.Execution != nil {
-		since, until = wanted.Execution.Time, wanted.Execution.Add(time.Microsecond)
+		since = wanted.Execution.Time
+		until = wanted.Execution.Add(time.Microsecond)
 	} else if wanted.Before != nil && wanted.Before.Time.Before(until) {
 		until = wanted.Before.Time
 	}
@@ -122,7 +125,9 @@ func (s Service) Records(ctx context.Context, namespace string, spec query.Recor
 	x := recordSearch{agents: s.Agents, period: p, clients: indexClients(pods), cursor: cursor}
 	result := x.search(ctx, selected, between(r, since, until))
 	reply := result.reply(selected, r)
-	reply.From, reply.To, reply.MissingNodes = since, until, s.missingNodes(spec.Selection, selected, pods)
+	reply.From = since
+	reply.To = until
+	reply.MissingNodes = s.missingNodes(spec.Selection, selected, pods)
 	if cursor == nil && wanted.Execution == nil {
 		sight.addBlindSpots(ctx, reply, selected, filter)
 	}
@@ -150,13 +155,18 @@ func recordingServers(current, former []inventory.Server, p period) []inventory.
 }
 
 func between(r *agentpb.SearchRecordsRequest, since, until time.Time) *agentpb.SearchRecordsRequest {
-	r.Since, r.Until = timestamppb.New(since), timestamppb.New(until)
+	r.Since = timestamppb.New(since)
+	r.Until = timestamppb.New(until)
 	return r
 }
 
 // concurrentSearches limits the replies in transit by the size that they can have.
 func concurrentSearches(r *agentpb.SearchRecordsRequest) int {
-	const inTransit, maxReply, maxRecord = 48 << 20, 3 << 20, 8 << 10
+	const (
+		inTransit = 48 << 20
+		maxReply  = 3 << 20
+		maxRecord = 8 << 10
+	)
 	size := min(maxReply, (1+int(r.GetLimit()))*maxRecord)
 	if len(r.GetGroupBy()) > 0 {
 		size = maxReply
@@ -167,7 +177,9 @@ func concurrentSearches(r *agentpb.SearchRecordsRequest) int {
 // search merges each reply as it arrives, so that a large database needs no more memory than a small one.
 func (x recordSearch) search(ctx context.Context, servers []inventory.Server, r *agentpb.SearchRecordsRequest) *found {
 	f := &found{
-		groups: map[string]*agentpb.RecordGroup{}, replies: make([]*agentpb.SearchRecordsReply, len(servers)), errs: make([]error, len(servers)),
+		groups:  map[string]*agentpb.RecordGroup{},
+		replies: make([]*agentpb.SearchRecordsReply, len(servers)),
+		errs:    make([]error, len(servers)),
 	}
 	compare := func(a, b query.Record) int {
 		if r.GetSlowest() && a.Duration() != b.Duration() {
@@ -181,7 +193,8 @@ func (x recordSearch) search(ctx context.Context, servers []inventory.Server, r 
 	kube.ParallelizeUpTo(concurrentSearches(r), len(servers), func(i int) {
 		reply, err := x.ask(ctx, servers[i], r)
 
-		f.replies[i], f.errs[i] = reply, err
+		f.replies[i] = reply
+		f.errs[i] = err
 		if err != nil {
 			return
 		}
@@ -202,7 +215,8 @@ func (x recordSearch) search(ctx context.Context, servers []inventory.Server, r 
 		for _, g := range reply.GetGroups() {
 			f.addGroup(g)
 		}
-		reply.Records, reply.Groups = nil, nil
+		reply.Records = nil
+		reply.Groups = nil
 	})
 	// A reply also has a size limit. The records of others after its end would hide a hole, which the next page skips.
 	for _, last := range cuts {
@@ -220,8 +234,11 @@ func (x recordSearch) ask(
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	r = proto.CloneOf(r)
-	r.Namespace, r.Pod, r.Instance = server.Pod.Namespace, server.Pod.Name, server.Instance.GetId()
-	r.NotBefore, r.NoText = timestamppb.New(x.period.created), x.period.hidesTexts(server)
+	r.Namespace = server.Pod.Namespace
+	r.Pod = server.Pod.Name
+	r.Instance = server.Instance.GetId()
+	r.NotBefore = timestamppb.New(x.period.created)
+	r.NoText = x.period.hidesTexts(server)
 	x.cursor.narrow(r, server.Name)
 
 	return x.agents.SearchRecords(ctx, server.Pod.Spec.NodeName, r)
@@ -238,17 +255,24 @@ func keyOf(keys []string) string { return fmt.Sprintf("%q", keys) }
 
 func (f *found) addGroup(g *agentpb.RecordGroup) {
 	// These limit the memory for keys that differ between members.
-	const maxGroups, maxGroupBytes = 10 * v1alpha1.MaxRecords, 8 << 20
+	const (
+		maxGroups     = 10 * v1alpha1.MaxRecords
+		maxGroupBytes = 8 << 20
+	)
 	key := keyOf(g.GetKeys())
 	if f.groups[key] == nil && (len(f.groups) >= maxGroups || f.groupBytes >= maxGroupBytes) {
-		g.Keys, g.Text, key = nil, "", keyOf(nil)
+		g.Keys = nil
+		g.Text = ""
+		key = keyOf(nil)
 	}
+
 	sum := f.groups[key]
 	if sum == nil {
 		f.groups[key] = g
 		f.groupBytes += len(key) + proto.Size(g)
 		return
 	}
+
 	sum.Count += g.GetCount()
 	sum.Failed += g.GetFailed()
 	sum.Text = cmp.Or(sum.Text, g.GetText())
@@ -273,6 +297,7 @@ func (f *found) reply(servers []inventory.Server, r *agentpb.SearchRecordsReques
 	for _, g := range groups[:min(len(groups), int(r.GetLimit()))] {
 		reply.Groups = append(reply.Groups, query.Message[*agentpb.RecordGroup]{Value: g})
 	}
+
 	reply.MoreGroups = len(groups) - len(reply.Groups)
 	reply.Ungrouped = f.groups[keyOf(nil)].GetCount()
 	for i, server := range servers {

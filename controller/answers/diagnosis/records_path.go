@@ -19,7 +19,9 @@ const (
 	// traceSpan is how long before and after one of its records a trace is searched.
 	traceSpan = time.Hour
 	// These limit the steps of a path, those of them for which matches are sought, and the candidates for each.
-	maxSteps, maxMatchedSteps, maxCandidates = 200, 3, 1000
+	maxSteps        = 200
+	maxMatchedSteps = 3
+	maxCandidates   = 1000
 )
 
 // poolers send a statement to one server.
@@ -32,13 +34,17 @@ func (x recordSearch) follow(ctx context.Context, all []inventory.Server, from q
 	// Without a trace, the search only finds out who answers.
 	r := between(&agentpb.SearchRecordsRequest{}, from.Start(), from.End())
 	if path.TraceID != "" {
-		r.Filter, r.Slowest, r.Limit = &agentpb.RecordFilter{TraceId: path.TraceID}, true, maxSteps
+		r.Filter = &agentpb.RecordFilter{TraceId: path.TraceID}
+		r.Slowest = true
+		r.Limit = maxSteps
 		between(r, from.Start().Add(-traceSpan), from.End().Add(traceSpan))
 	}
+
 	traced := x.search(ctx, members, r)
 	if len(traced.records) > 0 {
 		path.Steps = traced.records
 	}
+
 	var gateways, shards, withoutTraces []inventory.Server
 	for i, m := range members {
 		switch {
@@ -52,14 +58,17 @@ func (x recordSearch) follow(ctx context.Context, all []inventory.Server, from q
 			shards = append(shards, m)
 		}
 	}
+
 	isGateway := func(r query.Record) bool { return r.Gateway }
 	if !slices.ContainsFunc(path.Steps, isGateway) {
 		path.Steps = append(path.Steps, x.probable(ctx, gateways, path.Steps[0], true)...)
 	}
+
 	outer := slices.DeleteFunc(slices.Clone(path.Steps), func(r query.Record) bool { return !r.Gateway })
 	for _, g := range outer[:min(len(outer), maxMatchedSteps)] {
 		path.Steps = append(path.Steps, x.probableShards(ctx, g, path.Steps, shards, withoutTraces)...)
 	}
+
 	slices.SortStableFunc(path.Steps, func(a, b query.Record) int { return a.Start().Compare(b.Start()) })
 	path.Unknown = unknownSteps(members, traced, path.Steps)
 	return path
@@ -104,13 +113,18 @@ func (x recordSearch) probable(ctx context.Context, servers []inventory.Server, 
 	}
 	slices.SortStableFunc(candidates, func(a, b query.Record) int { return cmp.Compare(distance(a), distance(b)) })
 	for _, c := range candidates {
-		outer, inner := known, c
+		outer := known
+		inner := c
 		if c.Gateway {
-			outer, inner = c, known
+			outer = c
+			inner = known
 		}
+
 		// A gateway can drop a trace context, but does not change it.
 		otherTrace := inner.TraceID() != "" && outer.TraceID() != "" && inner.TraceID() != outer.TraceID()
-		taken := slices.ContainsFunc(best, func(b query.Record) bool { return single || cmp.Or(b.Shard, b.Member) == cmp.Or(c.Shard, c.Member) })
+		taken := slices.ContainsFunc(best, func(b query.Record) bool {
+			return single || cmp.Or(b.Shard, b.Member) == cmp.Or(c.Shard, c.Member)
+		})
 		if !taken && !otherTrace && encloses(outer, inner) && explain.MayCause(outer.Record.Value, inner.Record.Value) {
 			c.Probable = true
 			best = append(best, c)
@@ -143,16 +157,19 @@ func unknownSteps(members []inventory.Server, asked *found, steps []query.Record
 		if slices.ContainsFunc(steps, func(s query.Record) bool { return nameOf(s.Gateway, s.Shard, s.Member) == name }) {
 			continue
 		}
+
 		at := slices.IndexFunc(unknown, func(u query.UnknownStep) bool { return u.Name == name })
 		if at < 0 {
 			threshold := "the slow threshold"
 			if t := asked.replies[i].GetSlowThreshold().AsDuration(); t > 0 {
 				threshold = t.String()
 			}
-			at, unknown = len(unknown), append(unknown, query.UnknownStep{
+			at = len(unknown)
+			unknown = append(unknown, query.UnknownStep{
 				Name: name, Reason: "no record: it was not involved, took less than " + threshold + ", or its record is missing",
 			})
 		}
+
 		if err := asked.errs[i]; err != nil {
 			unknown[at].Reason = m.Name + " was not searched: " + errorText(err)
 		}

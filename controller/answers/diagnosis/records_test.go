@@ -66,7 +66,8 @@ func (s *stores) SearchRecords(_ context.Context, node string, r *agentpb.Search
 	}
 
 	for _, x := range s.records[r.GetPod()] {
-		end, first := x.GetTime().AsTime(), x.GetTime().AsTime()
+		end := x.GetTime().AsTime()
+		first := x.GetTime().AsTime()
 		if r.GetRunning() {
 			first = end.Add(-x.GetDuration().AsDuration())
 		}
@@ -78,7 +79,12 @@ func (s *stores) SearchRecords(_ context.Context, node string, r *agentpb.Search
 		reply.Matched++
 		if len(r.GetGroupBy()) > 0 {
 			reply.Groups = append(reply.Groups, &agentpb.RecordGroup{
-				Keys: []string{x.GetDigest()}, Count: 1, Total: x.GetDuration(), Longest: x.GetDuration(), First: x.GetTime(), Last: x.GetTime(),
+				Keys:    []string{x.GetDigest()},
+				Count:   1,
+				Total:   x.GetDuration(),
+				Longest: x.GetDuration(),
+				First:   x.GetTime(),
+				Last:    x.GetTime(),
 			})
 		} else if s.room == 0 || len(reply.Records) < s.room {
 			reply.Records = append(reply.Records, proto.CloneOf(x))
@@ -101,22 +107,29 @@ func (s *stores) add(pod string, from, to time.Duration, text, trace string) *st
 	if s.records == nil {
 		s.records = map[string][]*agentpb.Record{}
 	}
+
 	s.records[pod] = append(s.records[pod], x)
 	return s
 }
 
 func (s *stores) search(t *testing.T, podName string, search v1alpha1.RecordSearch) *query.Records {
-	shards, gateways, gate := fixture.Policy(), fixture.Policy(), pod("db", "gate", "")
-	shards.Spec.ClusterLabel, shards.Spec.ShardLabel = "", "shard"
+	shards := fixture.Policy()
+	gateways := fixture.Policy()
+	gate := pod("db", "gate", "")
+	shards.Spec.ClusterLabel = ""
+	shards.Spec.ShardLabel = "shard"
 	gate.Labels = map[string]string{"app": "gate"}
-	gateways.Name, gateways.Spec.Selector.MatchLabels = "gate", gate.Labels
-	gateways.Spec.Engine, gateways.Spec.Database = "postgresql-gateway", "pg"
+	gateways.Name = "gate"
+	gateways.Spec.Selector.MatchLabels = gate.Labels
+	gateways.Spec.Engine = "postgresql-gateway"
+	gateways.Spec.Database = "pg"
 	objects := []client.Object{shards, gateways, gate, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "db"}}}
 	for i := range 3 {
 		p := fixture.Pod(i)
 		p.Labels["shard"] = fmt.Sprint("s", i)
 		objects = append(objects, p)
 	}
+
 	service := Service{inventory.New(fixture.Client(objects...), s, inventory.AgentLocation{}), s}
 	reply, err := service.RecordsPage(t.Context(), "db", query.RecordsRequest{Pod: podName, Records: &search})
 	require.NoError(t, err)

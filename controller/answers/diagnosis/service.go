@@ -26,7 +26,10 @@ import (
 )
 
 // These limit the memory for one reply. Counters are much larger than findings.
-const maxServers, maxTopServers = 512, 64
+const (
+	maxServers    = 512
+	maxTopServers = 64
+)
 
 // maxFetches limits the requests to agents that one query has in progress.
 const maxFetches = 64
@@ -59,42 +62,50 @@ func (s Service) query(ctx context.Context, namespace string, spec question, det
 	if err != nil {
 		return nil, err
 	}
+
 	// A named pod may have a server that has exited, or an agent that is down.
 	for i := range pods {
 		if pod := &pods[i]; pod.Name == spec.Pod && !slices.ContainsFunc(all, func(x inventory.Server) bool { return x.Pod == pod }) {
 			all = append(all, inventory.Server{Pod: pod, Name: pod.Name})
 		}
 	}
+
 	p, err := s.periodOf(ctx, namespace, spec)
 	if err != nil {
 		return nil, err
 	}
+
 	p.detail = detail
 	former, err := s.formerServers(ctx, namespace, all, p)
 	if err != nil {
 		return nil, err
 	}
+
 	selected := selectServers(slices.Concat(all, former), spec.Selection)
 	summed := p.summedDatabases(all, selected, spec)
 	listed := listedServers(selected, summed, spec)
 	if err := checkSelection(len(selected), len(listed), namespace, spec); err != nil {
 		return nil, err
 	}
+
 	reply := &query.Reply{Instances: s.fetchAll(ctx, listed, spec, p)}
 	reply.MissingNodes = s.missingNodes(spec.Selection, selected, pods)
 	s.comparePlans(ctx, all, p, reply)
 	if spec.Type == v1alpha1.QueryPlan {
 		return reply, nil
 	}
+
 	p.addStates(spec, all, selected, reply)
 	if spec.Type == v1alpha1.QueryDiagnose && spec.At == nil {
 		s.addOutgrown(ctx, namespace, listed, reply)
 	}
+
 	clients := indexClients(pods)
 	for _, in := range reply.Instances {
 		clients.resolve(in.Sessions.Value)
 		clients.resolvePeriod(in.Diagnosis.Value)
 	}
+
 	compares := spec.Type == v1alpha1.QueryDiagnose || spec.Type == v1alpha1.QueryPeriod && spec.Digest == ""
 	if compares && window(spec) <= maxComparedWindow {
 		selected = slices.DeleteFunc(selected, func(x inventory.Server) bool { return slices.Contains(former, x) })
@@ -109,7 +120,8 @@ func (s Service) query(ctx context.Context, namespace string, spec question, det
 func (s Service) fetchAll(
 	ctx context.Context, servers []inventory.Server, spec question, p period,
 ) (all []query.Instance) {
-	results, errs := make([]query.Instance, len(servers)), make([]error, len(servers))
+	results := make([]query.Instance, len(servers))
+	errs := make([]error, len(servers))
 	ctx, cancel := context.WithTimeout(ctx, query.AnswerTime)
 	defer cancel()
 
@@ -160,7 +172,8 @@ func selectServers(all []inventory.Server, spec query.Selection) []inventory.Ser
 }
 
 func checkSelection(selected, listed int, namespace string, spec question) error {
-	scope, limit := fmt.Sprintf("namespace %q", namespace), maxServers
+	scope := fmt.Sprintf("namespace %q", namespace)
+	limit := maxServers
 	if spec.Database != "" {
 		scope = fmt.Sprintf("database %q of %s", spec.Database, scope)
 	}
@@ -170,9 +183,11 @@ func checkSelection(selected, listed int, namespace string, spec question) error
 	if spec.Pod != "" {
 		scope = fmt.Sprintf("pod %q of %s", spec.Pod, scope)
 	}
+
 	if spec.Type == v1alpha1.QueryTop && listed > maxTopServers {
 		limit = maxTopServers
 	}
+
 	switch {
 	case selected == 0:
 		return fmt.Errorf("%w in %s: list them with `kubectl mooring instances -n %s`", ErrNoInstance, scope, namespace)
@@ -196,6 +211,7 @@ func (s Service) fetch(
 	if node == "" {
 		return errNotScheduled
 	}
+
 	// Without an instance, Sessions fails with the reason. No instance has an ID without a container.
 	sessions := &agentpb.SessionsRequest{Instance: cmp.Or(x.Instance.GetId(), x.Pod.Namespace+"/"+x.Pod.Name)}
 	if spec.Type == v1alpha1.QuerySessions {
@@ -206,10 +222,12 @@ func (s Service) fetch(
 		out.Plan.Value, err = s.plan(ctx, x, p, spec.Digest, true)
 		return err
 	}
+
 	r := diagnoseRequest(x, spec, p)
 	if spec.Database != "" && spec.Pod == "" {
 		r.Digest = "" // it restricts only the sums
 	}
+
 	out.Diagnosis.Value, err = s.diagnose(ctx, node, r, spec)
 	if err == nil && r.Detail && spec.Type != v1alpha1.QueryTop && agentpb.IsStatement(spec.Digest) {
 		out.Plan.Value = s.planForPage(ctx, x, p, spec.Digest)
@@ -217,6 +235,7 @@ func (s Service) fetch(
 	if spec.Type == v1alpha1.QueryTop || spec.Type == v1alpha1.QueryIncidents || spec.At != nil {
 		return err
 	}
+
 	// The findings already name lasting blockers, and say if sessions are not measured.
 	current, _ := s.Agents.Sessions(ctx, node, sessions)
 	if current.GetBlocking() != nil {

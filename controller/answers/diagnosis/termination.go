@@ -19,16 +19,19 @@ func terminationOf(x inventory.Server, spec question, p period) (last *query.Ter
 		if exit == nil || !wanted || container != "" && c.Name != container {
 			continue
 		}
+
 		t := &query.Termination{
 			Pod: x.Pod.Name, Container: c.Name, Time: exit.FinishedAt.Time, Reason: exit.Reason, ExitCode: exit.ExitCode,
 			Restarts: c.RestartCount, State: "terminated", Previous: c.State.Terminated == nil,
 		}
 		relevant := spec.At == nil || !t.Time.After(p.until)
 		if s := c.State.Running; s != nil {
-			t.State, relevant = "running", relevant && (x.Instance == nil || !s.StartedAt.Time.Before(p.since))
+			t.State = "running"
+			relevant = relevant && (x.Instance == nil || !s.StartedAt.Time.Before(p.since))
 		} else if s := c.State.Waiting; s != nil {
 			t.State = cmp.Or(s.Reason, "waiting")
 		}
+
 		if relevant && (last == nil || t.Time.After(last.Time)) {
 			last = t
 		}

@@ -27,7 +27,8 @@ import (
 const (
 	// The databases that are audited concurrently have up to maxMembers, which limits the memory for the agents'
 	// replies. Each counts as at least minMembers.
-	maxMembers, minMembers = 512, 8
+	maxMembers = 512
+	minMembers = 8
 )
 
 // Agents asks the node agents for the results of their rules.
@@ -165,15 +166,18 @@ func (x audit) read(ctx context.Context, c *cluster) (all []reading) {
 
 func (x audit) fetch(ctx context.Context, c *cluster, r *reading) {
 	if probe := c.policy.Spec.Probe; probe == nil || !probe.Inspect {
-		r.problem, r.remedy = "the policy does not let the agent read the server", enableFeature(c.policy, "audit")
+		r.problem = "the policy does not let the agent read the server"
+		r.remedy = enableFeature(c.policy, "audit")
 		return
 	}
+
 	r.remedy = "check the pod, its agent and its probe with `kubectl mooring describe instance POD`"
 	in, missing := c.inventory.InstanceOf(c.policy, r.Member)
 	if missing != nil {
 		r.problem = fmt.Sprintf("no measurements (%s)", missing.Reason)
 		return
 	}
+
 	request := &agentpb.InspectRequest{
 		Namespace: r.Pod.Namespace, Instance: in.GetId(), Refresh: x.spec.Refresh,
 		NoText: c.policy.Spec.Statements != nil && c.policy.Spec.Statements.Text == v1alpha1.TextOff,
@@ -184,6 +188,7 @@ func (x audit) fetch(ctx context.Context, c *cluster, r *reading) {
 	if since := x.spec.ChangesSince; since != nil {
 		request.ChangesSince = timestamppb.New(since.Time)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	reply, err := x.Agents.Inspect(ctx, r.Pod.Spec.NodeName, request)
@@ -218,7 +223,8 @@ func (x audit) judge(ctx context.Context, c *cluster, readings, peers []reading,
 
 	key := fmt.Sprint(c.policy.UID, c.policy.Namespace, c.policy.Name, c.name)
 	since, changes := x.log.update(key, compared, x.spec, !slices.ContainsFunc(peers, isRunning), out.ReadAt, c.now)
-	out.Since, out.Changes = cmp.Or(out.Since, since), append(out.Changes, changes...)
+	out.Since = cmp.Or(out.Since, since)
+	out.Changes = append(out.Changes, changes...)
 	if x.spec.ChangesSince != nil {
 		out.Since = x.spec.ChangesSince.Time
 	}

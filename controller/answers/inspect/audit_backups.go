@@ -17,7 +17,10 @@ import (
 )
 
 // These leave a daily and a weekly backup time to finish.
-const maxImportantBackupAge, maxBackupAge = 26 * time.Hour, 8 * day
+const (
+	maxImportantBackupAge = 26 * time.Hour
+	maxBackupAge          = 8 * day
+)
 
 func checkBackups(ctx context.Context, b *operated.Backups, c *cluster) *agentpb.CheckResult {
 	const elsewhere = "check the backups with the tool that takes them, and exempt this check"
@@ -35,13 +38,15 @@ func checkBackups(ctx context.Context, b *operated.Backups, c *cluster) *agentpb
 		return out
 	case apierrors.IsForbidden(err):
 		out.Summary = "the controller may not list the operator's backups"
-		out.Remedy = fmt.Sprintf("apply the ClusterRole mooring-controller of this release, which grants list on %s.%s", k.Resource, k.Group)
+		out.Remedy = fmt.Sprintf("apply the ClusterRole mooring-controller of this release, which grants list on %s.%s",
+			k.Resource, k.Group)
 		if k.Profiles != nil {
 			out.Remedy += " and " + k.Profiles.Resource + "." + k.Group
 		}
 		return out
 	case err != nil:
-		out.Summary, out.Remedy = "the backups cannot be listed: "+err.Error(), "inspect again"
+		out.Summary = "the backups cannot be listed: " + err.Error()
+		out.Remedy = "inspect again"
 		return out
 	}
 	limit, _ := c.inspection().MaxBackupAge.Parse() // every API server enforces its pattern
@@ -53,9 +58,13 @@ func checkBackups(ctx context.Context, b *operated.Backups, c *cluster) *agentpb
 	fail := func(object, format string, args ...any) {
 		out.Items = append(out.Items, &agentpb.CheckItem{Object: object, Evidence: fmt.Sprintf(format, args...)})
 	}
-	out.Incomplete, out.Summary, out.Remedy = false, "no backup has succeeded", admin.Schedule
+	out.Incomplete = false
+	out.Summary = "no backup has succeeded"
+	out.Remedy = admin.Schedule
 	isRecent := func(x operated.Backup) bool { return x.Succeeded && c.now.Sub(x.Ended) <= limit }
-	counted := slices.DeleteFunc(slices.Clone(own), func(x operated.Backup) bool { return x.Filter != "" || x.Repeating || x.HidesLatestRun })
+	counted := slices.DeleteFunc(slices.Clone(own), func(x operated.Backup) bool {
+		return x.Filter != "" || x.Repeating || x.HidesLatestRun
+	})
 	lastFailed := len(counted) > 0 && !counted[0].Succeeded
 	if !slices.ContainsFunc(counted, isRecent) {
 		for _, x := range own {

@@ -18,7 +18,9 @@ const maxValue = 200
 func comparison(name, remedy string, peers []reading, has func(*agentpb.InspectReply) bool) (*agentpb.CheckResult, []reading) {
 	c := &agentpb.CheckResult{Name: name, Group: agentpb.GroupSettings, Remedy: remedy}
 	if len(peers) < 2 {
-		c.Result, c.Summary, c.Remedy = agentpb.CheckNotApplicable, "the database has one member", ""
+		c.Result = agentpb.CheckNotApplicable
+		c.Summary = "the database has one member"
+		c.Remedy = ""
 		return c, nil
 	}
 	var known []reading
@@ -54,6 +56,7 @@ func differing(members []reading, valueOf func(reading) (string, bool)) string {
 	if len(pods) < 2 {
 		return ""
 	}
+
 	values := slices.SortedFunc(maps.Keys(pods), func(a, b string) int { return cmp.Or(len(pods[b])-len(pods[a]), cmp.Compare(a, b)) })
 	var parts []string
 	for _, value := range values[:min(len(values), maxListed)] {
@@ -84,6 +87,7 @@ func memberSettings(peers []reading) *agentpb.CheckResult {
 			c.Remedy = "set one value in " + source + ", and check that every member has reloaded or restarted"
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		text := differing(known, func(r reading) (string, bool) {
 			value, ok := r.reply.Settings[name] // another version may lack it

@@ -35,7 +35,8 @@ var weights = map[string]int{
 }
 
 func auditScore(checks []query.AuditCheck) int {
-	earned, possible := 0, 0
+	earned := 0
+	possible := 0
 	for _, c := range checks {
 		if c.Result == query.CheckPassed {
 			earned += c.Weight
@@ -44,6 +45,7 @@ func auditScore(checks []query.AuditCheck) int {
 			possible += c.Weight
 		}
 	}
+
 	if possible == 0 {
 		return 100
 	}
@@ -79,6 +81,7 @@ func mergeChecks(readings []reading) (own, compared []query.AuditCheck) {
 	if checks == nil && readings != nil {
 		checks = append(checks, &agentpb.CheckResult{Name: unreadServers, Group: agentpb.GroupSettings})
 	}
+
 	for _, c := range checks {
 		var all []verdict
 		for _, r := range readings {
@@ -105,18 +108,22 @@ func merge(all []verdict) query.AuditCheck {
 	out := query.AuditCheck{Group: worst.Group}
 	for _, v := range all {
 		observations = append(observations, observation{result: query.CheckResult(v.Result), pod: v.pod, evidence: v.Summary})
-		out.Items, out.Exempt = addItems(out.Items, v, v.Items), addItems(out.Exempt, v, v.Exempt)
+		out.Items = addItems(out.Items, v, v.Items)
+		out.Exempt = addItems(out.Exempt, v, v.Exempt)
 		out.Omitted = max(out.Omitted, int(v.Omitted))
 	}
+
 	if len(all) == 1 {
 		observations[0].pod = ""
 	}
+
 	out.InspectionCheck = query.InspectionCheck{
 		Name: worst.Name, Weight: cmp.Or(weights[worst.Name], 1), Result: query.CheckResult(worst.Result),
 		Evidence: evidence(observations), Remedy: worst.Remedy,
 	}
 	out.Omitted += max(0, len(out.Items)-maxItems)
-	out.Items, out.Exempt = finishItems(out.Items, len(all)), finishItems(out.Exempt, len(all))
+	out.Items = finishItems(out.Items, len(all))
+	out.Exempt = finishItems(out.Exempt, len(all))
 	return out
 }
 
@@ -127,11 +134,13 @@ func addItems(all []query.AuditItem, v verdict, items []*agentpb.CheckItem) []qu
 			return x.Object == item.Object && (v.Group != agentpb.GroupSettings || x.Evidence == item.Evidence)
 		})
 		if i < 0 {
-			i, all = len(all), append(all, query.AuditItem{
+			i = len(all)
+			all = append(all, query.AuditItem{
 				Object: item.Object, Evidence: item.Evidence, Statement: item.Text, Remedy: item.Remedy,
 				Undecided: item.Tentative && item.Reason == "", Reason: item.Reason,
 			})
 		}
+
 		if !slices.Contains(all[i].Members, v.pod) {
 			all[i].Members = append(all[i].Members, v.pod)
 		}
@@ -173,11 +182,13 @@ func intersect(all []verdict) *agentpb.CheckResult {
 	slices.SortStableFunc(all, worstVerdict)
 	base := all[max(0, slices.IndexFunc(all, verdict.GetEveryMember))]
 	out := &agentpb.CheckResult{Name: base.Name, Group: base.Group, Summary: base.Summary, Remedy: base.Remedy, Exempt: base.Exempt}
-	lists, objects := make([]map[string]*agentpb.CheckItem, len(all)), []string{}
+	lists := make([]map[string]*agentpb.CheckItem, len(all))
+	objects := []string{}
 	for i, v := range all {
 		lists[i] = map[string]*agentpb.CheckItem{}
 		for _, item := range v.Items {
-			lists[i][item.Object], objects = item, append(objects, item.Object)
+			lists[i][item.Object] = item
+			objects = append(objects, item.Object)
 		}
 	}
 	slices.Sort(objects)
@@ -207,7 +218,8 @@ candidates:
 			item.Evidence += fmt.Sprintf(", on %d of %d members", seen, len(all))
 		}
 
-		out.Items, blind = append(out.Items, item), cmp.Or(unsure, blind)
+		out.Items = append(out.Items, item)
+		blind = cmp.Or(unsure, blind)
 	}
 	// One complete list bounds the result. Otherwise there can be more.
 	complete := slices.ContainsFunc(all, func(v verdict) bool {
@@ -223,7 +235,8 @@ candidates:
 	switch {
 	case out.Result != agentpb.CheckUnknown:
 	case blind != nil && blind.Incomplete:
-		out.Summary, out.Remedy = blind.pod+": "+blind.Summary, blind.Remedy
+		out.Summary = blind.pod + ": " + blind.Summary
+		out.Remedy = blind.Remedy
 	case len(all) > 1 || !indexplan.IsDropCheck(base.Name): // the index plan knows what its drops wait for
 		out.Remedy = "wait until the period reaches spec.inspection.unusedAfter"
 	}
@@ -255,7 +268,8 @@ func mergeChanges(readings []reading) (readAt, since time.Time, all []query.Audi
 				return x.Text == c.Text && x.Time.Sub(c.Time.AsTime()).Abs() < together && !slices.Contains(x.Members, r.Pod.Name)
 			})
 			if i < 0 {
-				i, all = len(all), append(all, query.AuditChange{Time: c.Time.AsTime(), Group: c.Group, Text: c.Text})
+				i = len(all)
+				all = append(all, query.AuditChange{Time: c.Time.AsTime(), Group: c.Group, Text: c.Text})
 			}
 			all[i].Members = append(all[i].Members, r.Pod.Name)
 		}
@@ -285,12 +299,14 @@ func summarize(a *query.Audit) {
 		c := &a.Checks[i]
 		hidden := func(item query.AuditItem) bool { return private(c.Group, item.Object) }
 		listed := len(c.Items)
-		c.Items, c.Exempt = slices.DeleteFunc(c.Items, hidden), slices.DeleteFunc(c.Exempt, hidden)
+		c.Items = slices.DeleteFunc(c.Items, hidden)
+		c.Exempt = slices.DeleteFunc(c.Exempt, hidden)
 		c.Omitted += listed - len(c.Items)
 		if c.Result == query.CheckPassed {
 			c.Evidence = []string{}
 		}
 	}
+
 	a.Changes = slices.DeleteFunc(a.Changes, func(c query.AuditChange) bool {
 		return private(c.Group, c.Text) && !transition.MatchString(c.Text)
 	})

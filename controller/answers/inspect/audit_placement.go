@@ -54,11 +54,13 @@ func (c *cluster) placement(name, label, field string, judge func(copies []inven
 	members := slices.DeleteFunc(slices.Clone(c.members), func(m inventory.Member) bool { return !storesData(m) })
 	shards, unknown := inventory.ByShard(members)
 	if len(shards) == 0 || !c.sharded() && c.policy.Spec.ShardLabel == "" {
-		shards, unknown = [][]inventory.Member{members}, nil
+		shards = [][]inventory.Member{members}
+		unknown = nil
 	}
 	var gap, remedy string
 	if unknown != nil || c.sharded() && len(members) > 0 && members[0].Shard == "" {
-		gap, remedy = "it is unknown which members are copies of the same data", "set spec.probe or spec.shardLabel, or exempt the check"
+		gap = "it is unknown which members are copies of the same data"
+		remedy = "set spec.probe or spec.shardLabel, or exempt the check"
 	}
 	for _, copies := range shards {
 		if unlabeled := c.placed(copies, label)[""]; unlabeled != nil && len(copies) > 1 {
@@ -73,7 +75,8 @@ func (c *cluster) placement(name, label, field string, judge func(copies []inven
 
 	out.Incomplete = gap != ""
 	if out.Incomplete && out.Items == nil {
-		out.Summary, out.Remedy = gap, remedy
+		out.Summary = gap
+		out.Remedy = remedy
 	}
 
 	return out
@@ -137,10 +140,12 @@ func (c *cluster) partlyLabeled(copies []inventory.Member, rackLabel string, lab
 func cities(c *cluster) *agentpb.CheckResult {
 	label := cmp.Or(c.inspection().CityLabel, defaultCityLabel)
 	out := c.placement("cities", label, "cityLabel", func(copies []inventory.Member) string {
-		places, most := c.placed(copies, label), 0
+		places := c.placed(copies, label)
+		most := 0
 		for _, local := range places {
 			most = max(most, len(local))
 		}
+
 		switch {
 		case most < 2:
 			return "has no two copies in the same city"

@@ -101,7 +101,8 @@ func TestUnusedConsidersEveryMember(t *testing.T) {
 		{[]days{{"alice": 50}, nil, {}}, query.CheckPassed, ""},
 	} {
 		_, a := auditor(unused(c.members...))
-		check, evidence := named(audited(t, a, "db"), "unused-accounts"), ""
+		check := named(audited(t, a, "db"), "unused-accounts")
+		evidence := ""
 		for _, item := range check.Items {
 			evidence += item.Object + ": " + item.Evidence
 		}
@@ -113,7 +114,9 @@ func TestMembersAreCompared(t *testing.T) {
 	replies := unused(map[string]int{}, map[string]int{}, map[string]int{})
 	w, a := auditor(replies)
 	require.Empty(t, audited(t, a, "db").ChecksWith(query.CheckFailed))
-	replies["n1"].Settings["work_mem"], replies["n2"].Version, w.now = "1GB", "15.2", w.now.Add(time.Hour)
+	replies["n1"].Settings["work_mem"] = "1GB"
+	replies["n2"].Version = "15.2"
+	w.now = w.now.Add(time.Hour)
 	out := audited(t, a, "db")
 	require.Equal(t, "is 4MB on pg-0, pg-2; 1GB on pg-1", named(out, "member-settings").Items[0].Evidence)
 	require.Equal(t, "is 15.1 on pg-0, pg-1; 15.2 on pg-2", named(out, "member-versions").Items[0].Evidence)
@@ -200,6 +203,7 @@ func TestPlacementFollowsTheGrade(t *testing.T) {
 		x := clusterAt(c.grade, strings.Fields(c.places)...)
 		assert.Equal(t, c.want, fmt.Sprint(x.conclude(racks(x)).Result, " ", x.conclude(cities(x)).Result), "%+v", c)
 	}
+
 	x := clusterAt(v1alpha1.GradeCore, "a/1", "a/2")
 	x.policy.Spec.Inspection = &v1alpha1.InspectionSpec{
 		RackLabel: defaultCityLabel, Exemptions: []v1alpha1.Exemption{{Check: "cities", Reason: "one site until May"}},
@@ -221,14 +225,17 @@ func (l listed) List(_ context.Context, list client.ObjectList, options ...clien
 		for _, hours := range []int{1, 6, 30} {
 			text = strings.ReplaceAll(text, fmt.Sprintf("NOW-%dh", hours), time.Unix(2e9-int64(hours)*3600, 0).UTC().Format(time.RFC3339))
 		}
+
 		var o unstructured.Unstructured
 		if err := yaml.Unmarshal([]byte(text), &o.Object); err != nil {
 			return err
 		}
+
 		o.SetNamespace(cmp.Or(o.GetNamespace(), "db"))
 		if namespace != "" && namespace != o.GetNamespace() {
 			continue
 		}
+
 		o.SetName(fmt.Sprint("b", i))
 		list.(*unstructured.UnstructuredList).Items = append(list.(*unstructured.UnstructuredList).Items, o)
 	}
@@ -240,7 +247,10 @@ func TestBackups(t *testing.T) {
 	cnpg := map[string]string{"cnpg.io/cluster": "orders", "cnpg.io/podRole": "instance"}
 	mariadb := map[string]string{"app.kubernetes.io/name": "mariadb", "k8s.mariadb.com/role": "primary", instance: "orders"}
 	vitess := map[string]string{
-		"planetscale.com/component": "vttablet", "planetscale.com/cluster": "c", "planetscale.com/keyspace": "k", "planetscale.com/shard": "x-80",
+		"planetscale.com/component": "vttablet",
+		"planetscale.com/cluster":   "c",
+		"planetscale.com/keyspace":  "k",
+		"planetscale.com/shard":     "x-80",
 	}
 	ofCNPG := func(cluster, status string) string {
 		return "{spec: {cluster: {name: " + cluster + "}}, status: {" + status + "}}"
@@ -260,7 +270,11 @@ func TestBackups(t *testing.T) {
 		return "{metadata: {namespace: " + own + "}, spec: {br: {cluster: orders, clusterNamespace: '" + target +
 			"'}}, status: {phase: Complete, timeCompleted: NOW-6h}}"
 	}
-	kubeBlocks := map[string]string{"app.kubernetes.io/managed-by": "kubeblocks", "apps.kubeblocks.io/sharding-name": "s", instance: "orders"}
+	kubeBlocks := map[string]string{
+		"app.kubernetes.io/managed-by":     "kubeblocks",
+		"apps.kubeblocks.io/sharding-name": "s",
+		instance:                           "orders",
+	}
 	ofKubeBlocks := func(kind string) string {
 		return "{metadata: {labels: {" + instance + ": orders, dataprotection.kubeblocks.io/backup-type: " + kind +
 			"}}, status: {phase: Completed, completionTimestamp: NOW-6h}}"
@@ -289,18 +303,26 @@ func TestBackups(t *testing.T) {
 		err     error
 		want    query.CheckResult
 	}{
-		"recent":           {cnpg, []string{good, ofCNPG("orders", "phase: running")}, nil, query.CheckPassed},
-		"none":             {cnpg, nil, nil, query.CheckFailed},
-		"another cluster":  {cnpg, []string{ofCNPG("other", "phase: completed, stoppedAt: NOW-6h")}, nil, query.CheckFailed},
-		"too old":          {cnpg, []string{ofCNPG("orders", "phase: completed, stoppedAt: NOW-30h")}, nil, query.CheckFailed},
-		"failed before":    {cnpg, []string{good, ofCNPG("orders", "phase: failed, stoppedAt: NOW-30h")}, nil, query.CheckPassed},
-		"failed since":     {cnpg, []string{good, "{metadata: {creationTimestamp: NOW-1h}, " + ofCNPG("orders", "phase: failed")[1:]}, nil, query.CheckFailed},
-		"forbidden":        {cnpg, nil, apierrors.NewForbidden(schema.GroupResource{}, "", nil), query.CheckUnknown},
-		"not installed":    {cnpg, nil, &meta.NoKindMatchError{}, query.CheckUnknown},
-		"no operator":      {nil, nil, nil, query.CheckUnknown},
-		"a condition":      {mariadb, []string{ofMariaDB("Success")}, nil, query.CheckPassed},
-		"external server":  {mariadb, []string{strings.Replace(ofMariaDB("Success"), "orders}", "orders, kind: ExternalMariaDB}", 1)}, nil, query.CheckFailed},
-		"its own kind":     {mariadb, []string{strings.Replace(ofMariaDB("Success"), "orders}", "orders, kind: MariaDB}", 1)}, nil, query.CheckPassed},
+		"recent":          {cnpg, []string{good, ofCNPG("orders", "phase: running")}, nil, query.CheckPassed},
+		"none":            {cnpg, nil, nil, query.CheckFailed},
+		"another cluster": {cnpg, []string{ofCNPG("other", "phase: completed, stoppedAt: NOW-6h")}, nil, query.CheckFailed},
+		"too old":         {cnpg, []string{ofCNPG("orders", "phase: completed, stoppedAt: NOW-30h")}, nil, query.CheckFailed},
+		"failed before":   {cnpg, []string{good, ofCNPG("orders", "phase: failed, stoppedAt: NOW-30h")}, nil, query.CheckPassed},
+		"failed since": {
+			cnpg, []string{good, "{metadata: {creationTimestamp: NOW-1h}, " + ofCNPG("orders", "phase: failed")[1:]}, nil,
+			query.CheckFailed,
+		},
+		"forbidden":     {cnpg, nil, apierrors.NewForbidden(schema.GroupResource{}, "", nil), query.CheckUnknown},
+		"not installed": {cnpg, nil, &meta.NoKindMatchError{}, query.CheckUnknown},
+		"no operator":   {nil, nil, nil, query.CheckUnknown},
+		"a condition":   {mariadb, []string{ofMariaDB("Success")}, nil, query.CheckPassed},
+		"external server": {
+			mariadb, []string{strings.Replace(ofMariaDB("Success"), "orders}", "orders, kind: ExternalMariaDB}", 1)}, nil,
+			query.CheckFailed,
+		},
+		"its own kind": {
+			mariadb, []string{strings.Replace(ofMariaDB("Success"), "orders}", "orders, kind: MariaDB}", 1)}, nil, query.CheckPassed,
+		},
 		"a failed job":     {mariadb, []string{ofMariaDB("Failed")}, nil, query.CheckFailed},
 		"failed snapshot":  {mariadb, []string{ofMariaDB("Success"), snapshot}, nil, query.CheckFailed},
 		"running again":    {mariadb, []string{ofMariaDB("Running")}, nil, query.CheckUnknown},
@@ -351,7 +373,8 @@ func TestTheControllerMayListEveryKindOfBackupAndReadEveryPhase(t *testing.T) {
 			assert.Regexp(t, `apiGroups: \[([^\]]* )?`+k.Group+`[^\]]*\]\n  resources: \[([^\]]* )?`+k.Resource+`\b`, string(text))
 		}
 		if k := op.Rollout.Phase; k != nil {
-			assert.Regexp(t, `apiGroups: \[([^\]]* )?`+k.Group+`[^\]]*\]\n  resources: \[([^\]]* )?`+k.Resource+`\b.*\n  verbs: \[get`, string(text))
+			assert.Regexp(t, `apiGroups: \[([^\]]* )?`+k.Group+`[^\]]*\]\n  resources: \[([^\]]* )?`+k.Resource+`\b.*\n  verbs: \[get`,
+				string(text))
 		}
 	}
 }

@@ -10,7 +10,10 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/query"
 )
 
-const maxTransitions, keepTransitions = 32, 100 * day
+const (
+	maxTransitions  = 32
+	keepTransitions = 100 * day
+)
 
 // transitions remembers the results of the checks that the controller decides. The agents keep the changes of their
 // own checks on disk, so a new leader loses only these.
@@ -87,7 +90,8 @@ func (l *clusterLog) add(checks []query.AuditCheck, read, now time.Time) {
 
 	l.changes = l.changes[max(0, len(l.changes)-maxTransitions):]
 	if l.pending {
-		l.requested, l.pending = now, false
+		l.requested = now
+		l.pending = false
 	}
 }
 

@@ -20,7 +20,10 @@ import (
 	"github.com/mooring-dev/mooring/controller/report"
 )
 
-const day, maxDrillAge = 24 * time.Hour, 90 * 24 * time.Hour
+const (
+	day         = 24 * time.Hour
+	maxDrillAge = 90 * 24 * time.Hour
+)
 
 func availability(c *cluster) (all []observation) {
 	for _, m := range c.members {
@@ -79,9 +82,11 @@ func primary(c *cluster) observation {
 		return observed(query.CheckFailed, "%s", inventory.NoPrimary(c.policy, c.members[0])).
 			withRemedy("set spec.role or spec.probe in the policy, or " + remedy)
 	}
+
 	if dispute := inventory.CheckRolesAgree(c.members, c.members); dispute != nil {
 		return observed(query.CheckFailed, "%s", dispute.Message).withRemedy(remedy)
 	}
+
 	var names []string
 	for _, m := range c.members {
 		if m.Role == v1alpha1.Primary && !m.Unavailable() {
@@ -90,6 +95,7 @@ func primary(c *cluster) observation {
 			return observed(query.CheckFailed, "the primary %s is unavailable", m.Pod.Name).withRemedy(remedy)
 		}
 	}
+
 	switch {
 	case len(names) == 0:
 		return observed(query.CheckFailed, "the primary is unavailable").withRemedy(remedy)
@@ -98,6 +104,7 @@ func primary(c *cluster) observation {
 	case len(names) == 1:
 		return observed(query.CheckPassed, "%s is the primary", names[0])
 	}
+
 	return failedIf(!c.severalWriters(), "%s are primaries", join(names)).
 		withRemedy("set spec.clusterLabel if they belong to different clusters; otherwise rule out a split brain")
 }
@@ -109,9 +116,11 @@ func spread(members []inventory.Member, domainOf func(node string) string) (full
 		domain := domainOf(m.Pod.Spec.NodeName)
 		domains[domain] = append(domains[domain], m.Pod.Name)
 	}
+
 	for _, domain := range slices.Sorted(maps.Keys(domains)) {
 		if domain != "" && len(domains[domain]) > len(pods) {
-			fullest, pods = domain, domains[domain]
+			fullest = domain
+			pods = domains[domain]
 		}
 	}
 	return fullest, pods, domains[""]
@@ -139,6 +148,7 @@ func sharedZone(c *cluster) observation {
 	if len(c.members) == 1 {
 		return singleMember
 	}
+
 	voters := slices.DeleteFunc(slices.Clone(c.members), func(m inventory.Member) bool {
 		return operators.Of(m.Pod).NonVoters.Match(m.Pod.Labels)
 	})
@@ -146,11 +156,13 @@ func sharedZone(c *cluster) observation {
 	if len(pods) > 1 && len(pods) < len(voters) && c.sharded() {
 		return unknownShards(pods, "zone "+zone)
 	}
+
 	tooMany := len(pods) > 1 && 2*len(pods) >= len(voters) || len(pods) == len(voters)
 	if !tooMany && unknown != nil {
 		return observed(query.CheckUnknown, "no zone is known for %s", join(unknown)).
 			withRemedy("label the nodes with " + v1alpha1.ZoneLabel)
 	}
+
 	return failedIf(tooMany, "the largest zone, %s, has %d of %d voting members", zone, len(pods), len(voters)).
 		withRemedy("add a topology spread constraint on " + v1alpha1.ZoneLabel)
 }
@@ -209,10 +221,13 @@ func drill(c *cluster) observation {
 	if e == nil {
 		return observed(query.CheckFailed, "no finished experiment has removed the primary").withRemedy(remedy)
 	}
-	age, outcome := c.now.Sub(e.Status.StartedAt.Time), v1alpha1.OutcomeFailed
+
+	age := c.now.Sub(e.Status.StartedAt.Time)
+	outcome := v1alpha1.OutcomeFailed
 	if e.Status.Verdict != nil {
 		outcome = e.Status.Verdict.Outcome
 	}
+
 	what := fmt.Sprintf("experiment %s, %s ago: %s", e.Name, duration.HumanDuration(max(0, age)), outcome)
 	o := observed(query.CheckFailed, "%s", what)
 	switch {

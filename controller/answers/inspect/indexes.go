@@ -119,7 +119,8 @@ func checkDatabases(databases map[databaseKey][]*cluster, namespace, name string
 	const engines = "of PostgreSQL, MySQL, MariaDB, TiDB or MongoDB"
 	switch {
 	case members == 0 && name != "":
-		return fmt.Errorf("namespace %q has no DatabasePolicy or database %q %s: check the namespace and the name", namespace, name, engines)
+		return fmt.Errorf("namespace %q has no DatabasePolicy or database %q %s: check the namespace and the name", namespace,
+			name, engines)
 	case members == 0:
 		return fmt.Errorf("no DatabasePolicy of namespace %q selects a pod %s: check the namespace", namespace, engines)
 	case members > maxMembers:
@@ -220,7 +221,9 @@ func (x audit) addWorkloads(ctx context.Context, clusters []*cluster, members []
 }
 
 // workload returns either a reply or a gap.
-func (x audit) workload(ctx context.Context, c *cluster, m inventory.Member, wait time.Duration) (*agentpb.IndexWorkloadReply, indexplan.Gap) {
+func (x audit) workload(
+	ctx context.Context, c *cluster, m inventory.Member, wait time.Duration,
+) (*agentpb.IndexWorkloadReply, indexplan.Gap) {
 	const unweighed = "the statements are not weighed: "
 	const checkPod = "check the pod, its agent and its probe with `kubectl mooring describe instance POD`"
 
@@ -229,7 +232,10 @@ func (x audit) workload(ctx context.Context, c *cluster, m inventory.Member, wai
 	case state.Engine(spec.Engine) == state.MongoDB:
 		return nil, indexplan.Gap{Reason: "Mooring advises no new indexes for MongoDB"}
 	case spec.Probe == nil || !spec.Probe.Plans:
-		return nil, indexplan.Gap{Reason: unweighed + "the policy does not let the agent plan them", Remedy: enableFeature(c.policy, "plans")}
+		return nil, indexplan.Gap{
+			Reason: unweighed + "the policy does not let the agent plan them",
+			Remedy: enableFeature(c.policy, "plans"),
+		}
 	case spec.Statements != nil && spec.Statements.Text == v1alpha1.TextOff:
 		return nil, indexplan.Gap{Reason: unweighed + "the policy hides their texts", Remedy: "see spec.statements.text"}
 	}

@@ -123,19 +123,23 @@ func (x *Inspector) readScope(ctx context.Context, namespace string) (*scope, er
 	if err := x.Cache.List(ctx, nodes, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list nodes: %w", err)
 	}
+
 	for _, n := range nodes.Items {
 		s.labels[n.Name] = n.Labels
 		s.zones[n.Name] = cmp.Or(n.Labels[v1alpha1.ZoneLabel], n.Labels["failure-domain.beta.kubernetes.io/zone"])
 	}
+
 	var experiments v1alpha1.ChaosExperimentList
 	if err := x.Cache.List(ctx, &experiments, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list experiments: %w", err)
 	}
+
 	for i := range experiments.Items {
 		e := &experiments.Items[i]
 		key := client.ObjectKey{Namespace: e.Namespace, Name: e.Spec.Target.Policy}
 		s.experiments[key] = append(s.experiments[key], e)
 	}
+
 	policies, err := x.Inventory.Policies(ctx, namespace, client.UnsafeDisableDeepCopy)
 	s.policies = policies
 	return s, err
@@ -147,6 +151,7 @@ func (x *Inspector) clustersOf(ctx context.Context, s *scope, p *v1alpha1.Databa
 	if err != nil {
 		return nil, err
 	}
+
 	accepted := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.PolicyAccepted)
 	if invalid := accepted != nil && accepted.Status == metav1.ConditionFalse; invalid || len(members) == 0 {
 		c := &cluster{policy: p, name: p.Name, obstacle: "the policy selects no pod"}
@@ -155,18 +160,23 @@ func (x *Inspector) clustersOf(ctx context.Context, s *scope, p *v1alpha1.Databa
 		}
 		return map[string]*cluster{p.Name: c}, nil
 	}
+
 	x.Inventory.AddProbeResults(p, members)
 	// What a policy calls one cluster can be several of an operator, each with its own primary.
-	first, split := map[string]string{}, map[string]bool{}
+	first := map[string]string{}
+	split := map[string]bool{}
 	for _, m := range members {
 		first[m.Cluster] = cmp.Or(first[m.Cluster], m.OperatorCluster)
 		split[m.Cluster] = split[m.Cluster] || m.OperatorCluster != "" && m.OperatorCluster != first[m.Cluster]
 	}
+
 	clusters := map[string]*cluster{}
 	for _, m := range members {
-		name, obstacle := m.Cluster, ""
+		name := m.Cluster
+		obstacle := ""
 		if name == "" {
-			name, obstacle = "(none)", fmt.Sprintf("pod %q lacks the label %q", m.Pod.Name, inventory.ClusterLabel(p))
+			name = "(none)"
+			obstacle = fmt.Sprintf("pod %q lacks the label %q", m.Pod.Name, inventory.ClusterLabel(p))
 		} else if split[name] {
 			name += "/" + m.OperatorCluster
 		}
@@ -208,6 +218,7 @@ func (x *Inspector) undeclared(s *scope, namespace string) (pods []string) {
 			}
 		}
 	}
+
 	slices.Sort(pods)
 	return slices.Compact(pods)
 }

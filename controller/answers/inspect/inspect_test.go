@@ -54,15 +54,20 @@ func newWorld(members int) *world {
 			Recent: &agentpb.Recent{
 				ThrottledShare: new(0.0), Requests: 100, Unread: &agentpb.Unread{}, OldestTransaction: durationpb.New(0),
 			},
-			Volumes: []*agentpb.Volume{{Directory: "data", SizeBytes: 100, UsedBytes: 50, AvailableBytes: 50, Observed: durationpb.New(time.Hour)}},
+			Volumes: []*agentpb.Volume{
+				{Directory: "data", SizeBytes: 100, UsedBytes: 50, AvailableBytes: 50, Observed: durationpb.New(time.Hour)},
+			},
 		})
 	}
 	return w
 }
 
 func (w *world) experiment(name string, age time.Duration, outcome v1alpha1.ExperimentOutcome) *v1alpha1.ChaosExperiment {
-	e, at := fixture.Experiment(w.now), new(metav1.NewMicroTime(w.now.Add(-age)))
-	e.Name, e.Status.StartedAt, e.Status.Verdict = name, at, &v1alpha1.ExperimentVerdict{Outcome: outcome, Failover: v1alpha1.FailoverHappened}
+	e := fixture.Experiment(w.now)
+	at := new(metav1.NewMicroTime(w.now.Add(-age)))
+	e.Name = name
+	e.Status.StartedAt = at
+	e.Status.Verdict = &v1alpha1.ExperimentVerdict{Outcome: outcome, Failover: v1alpha1.FailoverHappened}
 	e.Status.Targets = []v1alpha1.ChaosTargetStatus{{Pod: "gone", Cluster: "orders", Role: "primary", StartedAt: at}}
 	e.Spec.Fault, _ = faultspec.New("freeze")
 	return e
@@ -82,8 +87,14 @@ func (w *world) inspector() *Inspector {
 			Name: fmt.Sprint("n", i), Labels: map[string]string{v1alpha1.ZoneLabel: w.zones[i]},
 		}})
 	}
+
 	c := fixture.Client(objects...)
-	return &Inspector{Cache: c, Agents: w, Inventory: inventory.New(c, w, inventory.AgentLocation{}), Now: func() time.Time { return w.now }}
+	return &Inspector{
+		Cache:     c,
+		Agents:    w,
+		Inventory: inventory.New(c, w, inventory.AgentLocation{}),
+		Now:       func() time.Time { return w.now },
+	}
 }
 
 func (w *world) inspect(t *testing.T, namespace string) *query.Inspection {
@@ -104,16 +115,19 @@ func TestChecks(t *testing.T) {
 		{"pg-1: not ready", 85, "availability", "", func(w *world) { w.pods[1].Status.Conditions = nil }},
 		{"the primary is unavailable", 70, "availability, primary", "", func(w *world) { w.in[0].Active.Up = new(false) }},
 		{"no recognizable primary", 85, "primary", "", func(w *world) {
-			w.pods[0].Labels["role"], w.in[0].Active.Role = "replica", "replica"
+			w.pods[0].Labels["role"] = "replica"
+			w.in[0].Active.Role = "replica"
 		}},
 		{"pg-0, pg-1 are primaries", 85, "primary", "", func(w *world) {
-			w.pods[1].Labels["role"], w.in[1].Active.Role = "primary", "primary"
+			w.pods[1].Labels["role"] = "primary"
+			w.in[1].Active.Role = "primary"
 		}},
 		{"its server reports", 85, "primary", "", func(w *world) { w.in[0].Active.Role = "replica" }},
 		{"pg-0, pg-1, pg-2 are primaries", 100, "", "", func(w *world) {
 			w.policy.Spec.Role = nil
 			for _, in := range w.in {
-				in.Active.Role, in.Active.MultiPrimary = "primary", true
+				in.Active.Role = "primary"
+				in.Active.MultiPrimary = true
 			}
 		}},
 		{"pg-0, pg-2 share node n0", 85, "shared-node, shared-zone", "", func(w *world) { w.pods[2].Spec.NodeName = "n0" }},
@@ -121,22 +135,28 @@ func TestChecks(t *testing.T) {
 		{"a, has 2 of 5", 100, "", "", func(w *world) { *w = *newWorld(5) }},
 		{"no zone is known for pg-1", 95, "", "shared-zone", func(w *world) { w.zones[1] = "" }},
 		{"may hold copies", 85, "", "shared-node, shared-zone", func(w *world) {
-			w.policy.Spec.Engine, w.pods[2].Spec.NodeName = "oceanbase", "n0"
+			w.policy.Spec.Engine = "oceanbase"
+			w.pods[2].Spec.NodeName = "n0"
 		}},
 		{"not reported every role", 75, "", "primary, replication-lag", func(w *world) {
-			w.policy.Spec.Role, w.in[0].Active.Probes = nil, nil
+			w.policy.Spec.Role = nil
+			w.in[0].Active.Probes = nil
 		}},
 		{"last, 24h ago: Recovered", 100, "", "", func(w *world) {
 			w.others = append(w.others, w.experiment("aborted", time.Hour, v1alpha1.OutcomeUnknown))
 		}},
 		{"only one member", 83, "shared-node, shared-zone", "", func(w *world) { *w = *newWorld(1) }},
 		{"gateways store no data", 100, "", "", func(w *world) {
-			w.policy.Spec.Engine, w.pods[0].Labels["role"], w.pods[2].Spec.NodeName = "pgbouncer", "", "n0"
+			w.policy.Spec.Engine = "pgbouncer"
+			w.pods[0].Labels["role"] = ""
+			w.pods[2].Spec.NodeName = "n0"
 		}},
 		{"pg-2: 45s behind", 90, "replication-lag", "", func(w *world) { w.in[2].Active.Lag = seconds(45) }},
 		{"has stopped", 90, "replication-lag", "", func(w *world) { w.in[2].Active.Replicating = new(false) }},
 		{"pg-2: 32", 90, "replication-lag", "", func(w *world) {
-			w.in[2].Engine, w.in[2].Active.Lag, w.in[2].Active.LagBytes = "redis", nil, new(int64(32<<20))
+			w.in[2].Engine = "redis"
+			w.in[2].Active.Lag = nil
+			w.in[2].Active.LagBytes = new(int64(32 << 20))
 		}},
 		{"no heartbeat", 85, "replication-lag, findings", "", func(w *world) {
 			w.in[2].Diagnosis.Findings = []*agentpb.Finding{{Kind: explain.KindReplication, Title: "no heartbeat"}}
@@ -150,11 +170,15 @@ func TestChecks(t *testing.T) {
 		{"not known yet", 90, "", "disk-space", func(w *world) { w.in[0].Volumes[0].Observed = seconds(600) }},
 		{"no CPU or memory limit", 95, "limits", "", func(w *world) { w.in[0].Resources.Reset() }},
 		{"are limited", 100, "", "", func(w *world) {
-			w.in[0].Resources.CpuMillicores, w.pods[0].Status.QOSClass = 0, corev1.PodQOSGuaranteed
+			w.in[0].Resources.CpuMillicores = 0
+			w.pods[0].Status.QOSClass = corev1.PodQOSGuaranteed
 		}},
 		{"30% of CPU demand", 95, "throttling", "", func(w *world) { w.in[0].Recent.ThrottledShare = new(0.3) }},
 		{"40% of memory", 97, "remote-memory", "", func(w *world) { w.in[0].LocalShare = new(0.6) }},
-		{"cgroup v1", 97, "", "remote-memory", func(w *world) { w.in[0].LocalShare, w.in[0].CgroupVersion = new(0.6), 1 }},
+		{"cgroup v1", 97, "", "remote-memory", func(w *world) {
+			w.in[0].LocalShare = new(0.6)
+			w.in[0].CgroupVersion = 1
+		}},
 		{"not pinned", 97, "", "remote-memory", func(w *world) { w.in[0].LocalShare = nil }},
 		{"50 of 100 requests", 93, "unread-traffic", "long-transactions", func(w *world) { w.in[0].Recent.Unread.Encrypted = 50 }},
 		{"open for 10m", 95, "long-transactions", "", func(w *world) { w.in[0].Recent.OldestTransaction = seconds(600) }},
@@ -185,7 +209,9 @@ func TestChecks(t *testing.T) {
 			w.others = append(w.others, w.experiment("a", time.Hour, v1alpha1.OutcomeNotRecovered))
 		}},
 		{"pg-1: not measured", 73, "", "disk-space, throttling, unread-traffic, long-transactions, findings", func(w *world) {
-			w.in[1].Recent, w.in[1].Volumes, w.in[1].Diagnosis = nil, nil, nil // an older agent
+			w.in[1].Recent = nil
+			w.in[1].Volumes = nil
+			w.in[1].Diagnosis = nil // an older agent
 		}},
 		{"pg-1: no measurements (AgentUnreachable)", 25, "", "availability, primary, replication-lag, disk-space, limits, throttling, " +
 			"remote-memory, unread-traffic, long-transactions, findings", func(w *world) { w.down = "n1" }},
@@ -206,7 +232,8 @@ func TestChecks(t *testing.T) {
 }
 
 func TestANamespaceShowsNothingOfOthers(t *testing.T) {
-	w, empty := newWorld(3), fixture.Policy()
+	w := newWorld(3)
+	empty := fixture.Policy()
 	empty.Namespace = "secret"
 	w.others = append(w.others, empty)
 	w.in = append(w.in, &agentpb.Instance{Namespace: "secret", Pod: "x"}, &agentpb.Instance{Namespace: "db", Pod: "y"},
@@ -225,7 +252,8 @@ func TestANamespaceShowsNothingOfOthers(t *testing.T) {
 func TestEachClusterOfAPolicyIsScored(t *testing.T) {
 	w := newWorld(4)
 	for i, pod := range w.pods {
-		pod.Labels["application"], pod.Labels["cluster-name"] = "spilo", fmt.Sprint(i/2)
+		pod.Labels["application"] = "spilo"
+		pod.Labels["cluster-name"] = fmt.Sprint(i / 2)
 	}
 	delete(w.pods[3].Labels, "cluster")
 	var names []string
@@ -236,7 +264,8 @@ func TestEachClusterOfAPolicyIsScored(t *testing.T) {
 }
 
 func TestOnlyTheLeaderExportsScores(t *testing.T) {
-	x, registry := newWorld(3).inspector(), prometheus.NewPedanticRegistry()
+	x := newWorld(3).inspector()
+	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(x)
 	scores := func() (all []float64) {
 		families, err := registry.Gather()

@@ -20,12 +20,15 @@ import (
 
 const (
 	// These match the findings of package explain.
-	maxLag, maxTransaction = 10 * time.Second, 5 * time.Minute
-	maxThrottled, minLocal = state.ThrottledAbove, 0.8
+	maxLag         = 10 * time.Second
+	maxTransaction = 5 * time.Minute
+	maxThrottled   = state.ThrottledAbove
+	minLocal       = 0.8
 	// maxLagBytes is for Redis, which measures no time. It is a quarter of the soft limit of a replica's output buffer.
 	maxLagBytes = 16 << 20
 
-	minFree, minTimeToFull = 0.1, 14 * day
+	minFree       = 0.1
+	minTimeToFull = 14 * day
 
 	probeRemedy = "set spec.probe in the policy, and check its result with `kubectl mooring describe instance POD`"
 )
@@ -45,6 +48,7 @@ func replicationLag(m inventory.Member, in inventory.Instance) observation {
 			return observed(query.CheckFailed, "%s", f.GetTitle()).withRemedy(remedy)
 		}
 	}
+
 	switch a := in.GetActive(); {
 	case a != nil && a.Replicating != nil && !a.GetReplicating():
 		return observed(query.CheckFailed, "replication has stopped").withRemedy(remedy)
@@ -92,6 +96,7 @@ func volumeSpace(v *agentpb.Volume, outlook trends.VolumeForecast, now time.Time
 	case outlook.Expected.IsZero():
 		return observed(query.CheckPassed, "%s is %.0f%% free, and lasts over a year", v.GetDirectory(), 100*free)
 	}
+
 	return failedIf(left < minTimeToFull, "%s is %.0f%% free, and full in %.1f days", v.GetDirectory(), 100*free, left.Hours()/24).
 		withRemedy(remedy)
 }
@@ -101,6 +106,7 @@ func limits(m inventory.Member, in inventory.Instance) observation {
 	if r == nil || in.GetError() != "" || in.GetShared() != "" {
 		return notMeasured
 	}
+
 	var missing []string
 	// The kubelet sets no quota for a Guaranteed pod with exclusive CPUs.
 	if r.GetCpuMillicores() == 0 && m.Pod.Status.QOSClass != corev1.PodQOSGuaranteed {
@@ -112,6 +118,7 @@ func limits(m inventory.Member, in inventory.Instance) observation {
 	if missing == nil {
 		return observed(query.CheckPassed, "CPU and memory are limited")
 	}
+
 	return observed(query.CheckFailed, "no %s limit", strings.Join(missing, " or ")).
 		withRemedy("set resources.limits of the database container")
 }
@@ -137,6 +144,7 @@ func remoteMemory(_ inventory.Member, in inventory.Instance) observation {
 		return observed(query.CheckUnknown, "cgroup v1 does not separate remote memory from page cache").
 			withRemedy("check the server's processes with numastat -p")
 	}
+
 	return failedIf(remote, "%.0f%% of memory is remote", 100*(1-in.GetLocalShare())).
 		withRemedy("check the placement with `kubectl mooring describe instance POD`")
 }
@@ -151,6 +159,7 @@ func unreadTraffic(_ inventory.Member, in inventory.Instance) observation {
 	if r.GetUnread() == nil {
 		return notMeasured
 	}
+
 	u := unreadOf(r)
 	o := failedIf(u.HidesErrors(r.GetRequests()), "%d of %d requests unread in %s",
 		u.Encrypted+u.Compressed, r.GetRequests(), recentPeriod(in))
@@ -196,10 +205,12 @@ func findings(_ inventory.Member, in inventory.Instance) observation {
 			kinds = append(kinds, f.GetKind()+" (ended "+f.GetUntil().AsTime().Format(time.RFC3339)+")")
 		}
 	}
+
 	failed := kinds != nil
 	for _, kind := range in.GetDiagnosis().GetSilenced() {
 		kinds = append(kinds, kind+" (silenced by policy)")
 	}
+
 	switch {
 	case in.GetDiagnosis().Health() == agentpb.HealthCritical:
 		o := observed(query.CheckFailed, "critical, which limits the score to %d: %s", criticalScore, in.GetDiagnosis().Summary())

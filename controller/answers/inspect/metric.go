@@ -10,7 +10,10 @@ import (
 )
 
 // startDelay lets a new leader connect to the agents. Without their measurements, every score would drop.
-const startDelay, refreshInterval = 20 * time.Second, time.Minute
+const (
+	startDelay      = 20 * time.Second
+	refreshInterval = time.Minute
+)
 
 var scoreDesc = prometheus.NewDesc("mooring_controller_inspection_score",
 	"Score of a database cluster in kubectl mooring inspect, from 0 to 100. Reported by the leader, and up to a minute old.",

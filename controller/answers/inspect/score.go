@@ -108,12 +108,15 @@ func eachInstance(observe func(inventory.Member, inventory.Instance) observation
 // score counts an unknown result like a failure, so that a missing measurement cannot hide a problem.
 func (c *cluster) score() query.InspectedCluster {
 	out := query.InspectedCluster{Namespace: c.policy.Namespace, Policy: c.policy.Name, Name: c.name}
-	earned, possible, limit := 0, 0, 100
+	earned := 0
+	possible := 0
+	limit := 100
 	for _, check := range checks {
 		all := []observation{{result: query.CheckUnknown, evidence: c.obstacle, remedy: "correct the policy or the pods' labels"}}
 		if c.obstacle == "" {
 			all = check.run(c)
 		}
+
 		slices.SortStableFunc(all, worstFirst)
 		worst := all[0]
 		if slices.ContainsFunc(all, func(o observation) bool { return o.critical }) {
@@ -125,10 +128,12 @@ func (c *cluster) score() query.InspectedCluster {
 		if worst.result == query.CheckPassed {
 			earned += check.weight
 		}
+
 		out.Checks = append(out.Checks, query.InspectionCheck{
 			Name: check.name, Weight: check.weight, Result: worst.result, Evidence: evidence(all), Remedy: worst.remedy,
 		})
 	}
+
 	out.Score = limit * earned / possible
 	return out
 }
@@ -146,6 +151,7 @@ func evidence(sorted []observation) []string {
 		}
 		pods[o.evidence] = append(pods[o.evidence], o.pod)
 	}
+
 	for i, line := range lines {
 		if names := pods[line]; len(names) == len(sorted) && len(names) > 1 {
 			lines[i] = fmt.Sprintf("all %d members: %s", len(names), line)

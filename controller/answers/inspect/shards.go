@@ -17,18 +17,21 @@ func eachShard(observe func(*cluster) observation) check {
 		if len(shards) == 0 || !c.sharded() && c.policy.Spec.ShardLabel == "" && (alone || len(shards) == 1) {
 			return []observation{observe(c)}
 		}
+
 		for _, copies := range shards {
 			if len(copies) == 1 && len(unknown) > 0 {
 				continue // its replica may be among them
 			}
 			shard := *c
-			shard.members, shard.oneShard = copies, true
+			shard.members = copies
+			shard.oneShard = true
 			o := observe(&shard)
 			if len(shards) > 1 {
 				o.evidence = fmt.Sprintf("shard %s: %s", copies[0].Shard, o.evidence)
 			}
 			all = append(all, o)
 		}
+
 		for _, m := range unknown {
 			o := observed(query.CheckUnknown, "the shard is unknown").withRemedy("check the probe, or set spec.shardLabel")
 			o.pod = m.Pod.Name

@@ -63,7 +63,9 @@ func primaryElectorate(members []inventory.Member, counted int) *electorate {
 		return nil
 	}
 
-	e := newElectorate(members, counted, func(m inventory.Member) bool { return m.IsVoter() || m.Votes == nil && m.Role == v1alpha1.Primary })
+	e := newElectorate(members, counted, func(m inventory.Member) bool {
+		return m.IsVoter() || m.Votes == nil && m.Role == v1alpha1.Primary
+	})
 	e.acrossShards = true
 	return e
 }

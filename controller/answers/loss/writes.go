@@ -25,7 +25,8 @@ func (s *shard) without(after aftermath) outcome {
 	if o.writes == query.WritesContinue && f.KeepsPrimaryWith != "" {
 		api := after.api(f)
 		if !api.works() {
-			return s.outcome(query.WritesUnknown, api.reason+"; without the API, it demotes the primary unless "+f.KeepsPrimaryWith+" is on")
+			return s.outcome(query.WritesUnknown,
+				api.reason+"; without the API, it demotes the primary unless "+f.KeepsPrimaryWith+" is on")
 		}
 	}
 	return o
@@ -45,7 +46,8 @@ func (s *shard) membersWithout(after aftermath) outcome {
 	case traits.Sharded:
 		return s.rangesWithout(lost)
 	case !s.identified && !traits.Coordinator && !s.isMultiPrimary():
-		return s.outcome(query.WritesUnknown, "it is unknown which pods hold the same data: set spec.probe or spec.shardLabel in the policy")
+		return s.outcome(query.WritesUnknown,
+			"it is unknown which pods hold the same data: set spec.probe or spec.shardLabel in the policy")
 	}
 
 	if s.electorate != nil {

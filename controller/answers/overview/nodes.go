@@ -146,11 +146,20 @@ func thresholdsAt(s *agentpb.StatusReply, zone *int32) []query.Commitment {
 		if (p.NumaNode == nil) != (zone == nil) || zone != nil && *zone != p.GetNumaNode() || p.GetCapacity() <= 0 {
 			continue
 		}
+
 		what := p.GetResource()
 		if what == "cpu" {
 			what = "CPU"
 		}
-		all = append(all, query.Commitment{What: what, Share: float64(p.GetCommitted()) / float64(p.GetCapacity()), Blue: p.GetBlue(), Yellow: p.GetYellow(), Red: p.GetRed(), Level: p.GetLevel()})
+
+		all = append(all, query.Commitment{
+			What:   what,
+			Share:  float64(p.GetCommitted()) / float64(p.GetCapacity()),
+			Blue:   p.GetBlue(),
+			Yellow: p.GetYellow(),
+			Red:    p.GetRed(),
+			Level:  p.GetLevel(),
+		})
 	}
 	return all
 }

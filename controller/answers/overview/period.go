@@ -59,10 +59,12 @@ func (r Reader) PeriodMetrics(ctx context.Context, namespace string, request que
 
 // metrics returns the steps and findings in the agent's memory, which have no statement texts, users or clients.
 func (r Reader) metrics(ctx context.Context, x *query.InstanceState, spec query.PeriodRequest, now time.Time) (out query.Instance) {
-	until, length := now, time.Duration(spec.WindowSeconds)*time.Second
+	until := now
+	length := time.Duration(spec.WindowSeconds) * time.Second
 	if spec.At != nil {
 		until = spec.At.Time
 	}
+
 	request := &agentpb.HistoryRequest{
 		Instance: x.Namespace + "/" + x.Pod, // a bare name could match an instance of another namespace
 		Since:    timestamppb.New(until.Add(-min(length, maxMetricsPeriod))), Until: timestamppb.New(until),
@@ -71,17 +73,20 @@ func (r Reader) metrics(ctx context.Context, x *query.InstanceState, spec query.
 	if err != nil {
 		return query.Instance{Error: fleet.Text(err)}
 	}
+
 	for _, in := range status.Reply.GetInstances() {
 		if in.GetNamespace() == x.Namespace && in.GetPod() == x.Pod && (x.Policy == "" || in.GetPolicy() != "") {
 			request.Instance = in.GetId()
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	h, err := r.Agents.History(ctx, x.Node, request)
 	if err != nil {
 		return query.Instance{Error: fleet.Text(err)}
 	}
+
 	out.Diagnosis.Value = &agentpb.DiagnoseReply{Steps: h.GetSteps(), Explain: &agentpb.ExplainReply{Findings: h.GetFindings()}}
 	return out
 }

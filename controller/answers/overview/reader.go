@@ -111,15 +111,18 @@ func (r Reader) instances(ctx context.Context, namespace, pod string) ([]query.I
 	if err != nil {
 		return nil, err
 	}
+
 	pods, err := r.Kube.Pods(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, p := range pods {
 		if pod == "" || p.Name == pod {
 			all = append(all, r.undeclared(p)...)
 		}
 	}
+
 	sites := map[string]string{}
 	for i := range all {
 		x := &all[i]
@@ -130,6 +133,7 @@ func (r Reader) instances(ctx context.Context, namespace, pod string) ([]query.I
 		}
 		x.Site = sites[x.Node]
 	}
+
 	// A pod is listed once, unless it also has a gateway. Its page leads to all its servers.
 	compare := func(a, b query.InstanceState) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Pod, b.Pod), ordering.TrueFirst(!a.Gateway, !b.Gateway))
@@ -145,26 +149,31 @@ func (r Reader) declared(ctx context.Context, namespace, pod string) (all []quer
 	if err != nil {
 		return nil, err
 	}
+
 	lost, err := resize.LostSizes(ctx, r.Kube)
 	if err != nil {
 		return nil, err
 	}
+
 	var only corev1.Pod
 	if pod != "" {
 		if err := r.Kube.Get(ctx, client.ObjectKey{Namespace: namespace, Name: pod}, &only); err != nil {
 			return nil, client.IgnoreNotFound(err)
 		}
 	}
+
 	for i := range policies {
 		p := &policies[i]
 		if pod != "" && !inventory.Matches(p, &only) || r.skip != nil && r.skip(p.Namespace) {
 			continue
 		}
+
 		members, err := inventory.Members(ctx, r.Kube, p)
 		err = cmp.Or(err, pace.Question.Yield(ctx))
 		if err != nil {
 			return nil, err
 		}
+
 		var own []query.InstanceState
 		for _, m := range members {
 			if pod == "" || m.Pod.Name == pod {
@@ -180,13 +189,18 @@ func (r Reader) declared(ctx context.Context, namespace, pod string) (all []quer
 
 func (r Reader) member(p *v1alpha1.DatabasePolicy, m inventory.Member) query.InstanceState {
 	x := r.describe(m.Pod, string(p.Spec.Engine))
-	x.Policy, x.Grade, x.Cluster, x.Role = p.Name, string(p.Spec.Grade), m.Cluster, string(m.Role)
-	x.Database, x.Shard = m.Database, m.Shard
+	x.Policy = p.Name
+	x.Grade = string(p.Spec.Grade)
+	x.Cluster = m.Cluster
+	x.Role = string(m.Role)
+	x.Database = m.Database
+	x.Shard = m.Shard
 	in, no := r.Inventory.InstanceOf(p, m)
 	if no == nil {
 		addStatus(&x, r.Inventory.WithClients(m.Pod, in.Instance), in.Status.Reply)
 		no = policy.CheckPlacement(p, in.Instance, m.Pod)
 	}
+
 	if no != nil {
 		x.Trouble = cmp.Or(x.Trouble, no.Message)
 	}
@@ -198,6 +212,7 @@ func (r Reader) undeclared(pod *corev1.Pod) (all []query.InstanceState) {
 	if err != nil {
 		return nil // without a policy, only the agent knows whether the pod has a server
 	}
+
 	for _, in := range s.Reply.GetInstances() {
 		if in.GetPolicy() == "" && in.GetNamespace() == pod.Namespace && in.GetPod() == pod.Name {
 			x := r.describe(pod, in.GetEngine())
@@ -234,7 +249,8 @@ func (r Reader) describe(pod *corev1.Pod, engine string) query.InstanceState {
 // addStatus adds what the agent reports.
 func addStatus(x *query.InstanceState, in *agentpb.Instance, node *agentpb.StatusReply) {
 	if d := in.GetDiagnosis(); x.Trouble == "" || d.Health() == agentpb.HealthCritical {
-		x.Health, x.Trouble = d.Health(), d.Worst().GetTitle()
+		x.Health = d.Health()
+		x.Trouble = d.Worst().GetTitle()
 		x.Finding = x.Trouble != ""
 		x.Kind = d.Worst().GetKind()
 		if v := d.GetVerdict(); v.GetBasis() == agentpb.BasisNoAnswer && !x.Finding {
@@ -243,24 +259,29 @@ func addStatus(x *query.InstanceState, in *agentpb.Instance, node *agentpb.Statu
 			x.Missing = d.Summary()
 		}
 	}
+
 	for _, other := range node.GetInstances() {
 		if other.GetId() != in.GetId() && other.GetNamespace() == x.Namespace && other.GetPod() == x.Pod {
 			x.Server = x.Pod + "/" + in.GetContainer()
 		}
 	}
+
 	x.Role = cmp.Or(x.Role, inventory.LastReportedRole(in))
 	if in.NumaNode != nil {
 		x.Zone = strconv.Itoa(int(in.GetNumaNode()))
 	}
+
 	x.CPULimit = float64(in.GetResources().GetCpuMillicores()) / 1000
 	x.MemoryLimit = float64(in.GetResources().GetMemoryLimitBytes())
 	addMeasurements(x.Figures, in)
 	for f, v := range x.Figures {
 		x.Figures[f] = diagnosis.Rounded(v, 4)
 	}
+
 	for _, v := range in.GetRecent().GetTrend() {
 		x.Trend = append(x.Trend, float32(diagnosis.Rounded(float64(v), 2)))
 	}
+
 	for _, f := range node.GetFaults() {
 		if f.GetPhase() != "ended" && f.GetInstance() == in.GetId() {
 			x.Faults = append(x.Faults, f.GetKind())
@@ -276,8 +297,10 @@ func addMeasurements(f measure.Figures, in *agentpb.Instance) {
 		if l.ErrorsPerSecond == nil {
 			figure = measure.ErrorsSeen // shown as unknown
 		}
-		f[measure.Rate], f[figure] = l.GetStatementsPerSecond(), l.GetErrorsPerSecond()
+		f[measure.Rate] = l.GetStatementsPerSecond()
+		f[figure] = l.GetErrorsPerSecond()
 	}
+
 	if l.GetP99() != nil {
 		f[measure.P99] = l.GetP99().AsDuration().Seconds()
 	}
@@ -287,6 +310,7 @@ func addMeasurements(f measure.Figures, in *agentpb.Instance) {
 	if n := in.GetResources().GetMemoryInUseBytes(); n > 0 {
 		f[measure.MemoryInUse] = float64(n)
 	}
+
 	if lag := l.GetReplicationDelay(); lag != nil {
 		f[measure.Lag] = lag.AsDuration().Seconds()
 	}

@@ -14,6 +14,7 @@ func withShardStates(p *v1alpha1.DatabasePolicy, pod string, all []query.Instanc
 	for i := range all {
 		byPod[all[i].Pod] = i
 	}
+
 	for i := range p.Status.ShardStates {
 		s := &p.Status.ShardStates[i]
 		state := query.ShardState{Is: string(s.State)}
@@ -23,24 +24,32 @@ func withShardStates(p *v1alpha1.DatabasePolicy, pod string, all []query.Instanc
 			in = lost
 		}
 		if in != nil {
-			state.Is, state.Severity, state.Title = in.Kind, in.Severity, in.Title
+			state.Is = in.Kind
+			state.Severity = in.Severity
+			state.Title = in.Title
 		}
+
 		for _, m := range s.Members {
 			at, exists := byPod[m.Pod]
 			if !exists && (in == nil || m.Copy != v1alpha1.CopyMissing || pod != "") {
 				continue
 			}
 			if !exists {
-				at, all = len(all), append(all, query.InstanceState{
+				at = len(all)
+				all = append(all, query.InstanceState{
 					Namespace: p.Namespace, Pod: m.Pod, Node: m.Node, Engine: string(p.Spec.Engine), Policy: p.Name,
 					Grade: string(p.Spec.Grade), Cluster: s.Cluster, Database: s.Database,
 					Health: agentpb.HealthCritical, Trouble: "the pod is missing",
 				})
 			}
+
 			x := &all[at]
-			x.Shard, x.ShardState = s.Name, state
+			x.Shard = s.Name
+			x.ShardState = state
 			if in != nil && (state.Is == string(v1alpha1.ShardTwoPrimaries) || in == lost && in.Pod == m.Pod) {
-				x.Health, x.Trouble, x.Finding = in.Severity, in.Title, true
+				x.Health = in.Severity
+				x.Trouble = in.Title
+				x.Finding = true
 			}
 		}
 	}

@@ -33,7 +33,8 @@ const (
 	maxHandlers = 8
 	// namespaceSlots keeps one namespace from occupying all handlers, and typeSlots one type of query, such as long
 	// searches, from occupying all of those.
-	namespaceSlots, typeSlots = 6, 4
+	namespaceSlots = 6
+	typeSlots      = 4
 )
 
 // Responder answers queries.

@@ -172,7 +172,10 @@ func TestLongQueriesDoNotDelayThoseOfAnotherType(t *testing.T) {
 
 func TestLargeRepliesAreLimitedAndDoNotDelaySmallOnes(t *testing.T) {
 	withResponder(t, func(t *testing.T, c client.Client) {
-		const replies, size = 40, 500 << 10
+		const (
+			replies = 40
+			size    = 500 << 10
+		)
 
 		exported := make(chan time.Duration)
 		go func() {

@@ -87,6 +87,7 @@ func (q *question) expand(sets []query.PodSet) ([]newPod, error) {
 			pods = append(pods, newPod{spec, set})
 		}
 	}
+
 	if len(pods) == 0 {
 		return nil, errors.New("the workloads have no pods")
 	}

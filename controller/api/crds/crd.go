@@ -51,10 +51,12 @@ func compile(kind string) (*Definition, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var crd apiextensionsv1.CustomResourceDefinition
 	if err := yaml.Unmarshal(text, &crd); err != nil {
 		return nil, err
 	}
+
 	external := crd.Spec.Versions[0].Schema.OpenAPIV3Schema
 	delete(external.Properties, "status")
 	var props apiextensions.JSONSchemaProps
@@ -62,10 +64,12 @@ func compile(kind string) (*Definition, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	structural, err := schema.NewStructural(&props)
 	if err != nil {
 		return nil, err
 	}
+
 	openAPI, _, err := validation.NewSchemaValidator(&props)
 	if err != nil {
 		return nil, err
@@ -81,6 +85,7 @@ func (d *Definition) Validate(object, old map[string]any) field.ErrorList {
 	if old != nil {
 		previous = old
 	}
+
 	ruleErrs, _ := d.rules.Validate(context.Background(), nil, d.Schema, object, previous, celconfig.RuntimeCELCostBudget)
 	if len(errs) > 0 {
 		// Rules assume that required fields exist. The missing field is already reported.

@@ -24,7 +24,10 @@ import (
 // This file reports the installed CRDs that are older than the controller. The API server silently drops the
 // fields that such a CRD lacks. Helm never upgrades CRDs, so this is a common mistake.
 
-const interval, filePrefix = time.Minute, "crds/" + v1alpha1.GroupName + "_"
+const (
+	interval   = time.Minute
+	filePrefix = "crds/" + v1alpha1.GroupName + "_"
+)
 
 // Checker compares the installed CRDs with the embedded ones.
 type Checker struct {
@@ -68,7 +71,8 @@ func (c *Checker) checkAll(ctx context.Context) {
 
 func (c *Checker) check(ctx context.Context, name, file string) error {
 	head := &metav1.PartialObjectMetadata{}
-	head.APIVersion, head.Kind = "apiextensions.k8s.io/v1", "CustomResourceDefinition"
+	head.APIVersion = "apiextensions.k8s.io/v1"
+	head.Kind = "CustomResourceDefinition"
 	live := &unstructured.Unstructured{}
 	live.SetGroupVersionKind(head.GroupVersionKind())
 	if err := c.live.Get(ctx, client.ObjectKey{Name: name}, head); err != nil || head.ResourceVersion == c.checked[name] {
@@ -77,10 +81,12 @@ func (c *Checker) check(ctx context.Context, name, file string) error {
 	if err := c.live.Get(ctx, client.ObjectKey{Name: name}, live); err != nil {
 		return err
 	}
+
 	var installed, own definition
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(live.Object, &installed); err != nil {
 		return err
 	}
+
 	text, err := fs.ReadFile(deploy.Manifests(), file)
 	if err != nil {
 		return err
@@ -88,12 +94,14 @@ func (c *Checker) check(ctx context.Context, name, file string) error {
 	if err := yaml.Unmarshal(text, &own); err != nil {
 		return err
 	}
+
 	outdated := 1.0
 	for _, v := range installed.Spec.Versions {
 		if want := own.Spec.Versions[0]; v.Name == want.Name && v.Schema.Root.covers(want.Schema.Root) {
 			outdated = 0
 		}
 	}
+
 	c.outdated.WithLabelValues(name).Set(outdated)
 	c.checked[name] = live.GetResourceVersion()
 	return nil

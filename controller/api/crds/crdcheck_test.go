@@ -19,7 +19,8 @@ import (
 func TestOnlyCRDsThatLackSomethingAreOutdated(t *testing.T) {
 	scheme := runtime.NewScheme()
 	require.NoError(t, apiextensionsv1.AddToScheme(scheme))
-	api, registry := fake.NewClientBuilder().WithScheme(scheme).Build(), prometheus.NewRegistry()
+	api := fake.NewClientBuilder().WithScheme(scheme).Build()
+	registry := prometheus.NewRegistry()
 	checker := NewChecker(api, registry, slog.New(slog.DiscardHandler))
 	outdated := func() (names []string) {
 		checker.checkAll(t.Context())

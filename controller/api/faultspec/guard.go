@@ -20,6 +20,7 @@ func ParseGuard(text string) (v1alpha1.Guard, error) {
 		if value == "" {
 			return g, fmt.Errorf("invalid --guard %q: %q is not NAME=VALUE", text, part)
 		}
+
 		thresholds++
 		var err error
 		switch name {
@@ -62,10 +63,12 @@ func ParseGuard(text string) (v1alpha1.Guard, error) {
 			return g, fmt.Errorf("invalid --guard %q: unknown key %q; use max-p99, max-errors, min-rate, max-replication-delay, max-throttled, max-memory-stall, "+
 				"max-round-trip, max-retransmissions, max-resets, max-failed-connects, of or for", text, name)
 		}
+
 		if err != nil {
 			return g, fmt.Errorf("invalid --guard %q: %w", text, err)
 		}
 	}
+
 	if thresholds != 1 {
 		return g, fmt.Errorf("--guard %q has %d thresholds: specify exactly one, and repeat --guard for more", text, thresholds)
 	}

@@ -90,7 +90,8 @@ func UnmetNeeds(x *v1alpha1.ChaosExperimentSpec, p *v1alpha1.DatabasePolicy) []s
 // risksWithoutEvidence returns the risks of removing a target that the policy's login or the agents cannot rule out.
 func risksWithoutEvidence(x *v1alpha1.ChaosExperimentSpec, p *v1alpha1.DatabasePolicy) []v1alpha1.Risk {
 	engine := state.Engine(p.Spec.Engine)
-	traits, role := engine.Traits(), storedRole(&x.Target, p)
+	traits := engine.Traits()
+	role := storedRole(&x.Target, p)
 	switch {
 	case p.Status.Matched == 1, engine == state.TiKV:
 		return nil
@@ -109,6 +110,7 @@ func storedRole(t *v1alpha1.ChaosTarget, p *v1alpha1.DatabasePolicy) v1alpha1.Ro
 	if t.Role != "" {
 		return t.Role
 	}
+
 	var roles []string
 	for _, in := range p.Status.Instances {
 		if slices.Contains(t.Pods, in.Pod) && !slices.Contains(roles, in.Role) {

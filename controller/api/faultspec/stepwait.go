@@ -18,6 +18,7 @@ func TurnOf(step *v1alpha1.WorkflowStep, lengths map[string]time.Duration) (time
 		limit, err := step.Timeout.Or(longest + TurnWithin)
 		return max(0, limit-longest), err
 	}
+
 	least := time.Duration(-1)
 	for i := range step.Parallel {
 		if len(step.Parallel[i].Run) == 0 {

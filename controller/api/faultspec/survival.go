@@ -26,15 +26,20 @@ func MayFailLiveness(x *v1alpha1.ChaosExperimentSpec, engine state.Engine) bool 
 // FailsLiveness reports whether such a fault lasts until the liveness probe of a container, which may be nil, can reach
 // its threshold.
 func FailsLiveness(x *v1alpha1.ChaosExperimentSpec, container *corev1.Container) bool {
-	const defaultPeriodSeconds, defaultThreshold = 10, 3
+	const (
+		defaultPeriodSeconds = 10
+		defaultThreshold     = 3
+	)
 	if container == nil || container.LivenessProbe == nil {
 		return false
 	}
+
 	probe := container.LivenessProbe
 	// The kernel accepts connections for a frozen server.
 	if probe.TCPSocket != nil || x.Fault.StartDenied != nil && probe.Exec == nil {
 		return false
 	}
+
 	period := time.Duration(cmp.Or(probe.PeriodSeconds, defaultPeriodSeconds)) * time.Second
 	return x.Duration.Duration > time.Duration(cmp.Or(probe.FailureThreshold, defaultThreshold)-1)*period
 }
@@ -72,9 +77,11 @@ func volumeOf(pod *corev1.Pod, container *corev1.Container, dir string) *corev1.
 	for _, mount := range container.VolumeMounts {
 		at := slashpath.Join("/", mount.MountPath)
 		if strings.HasPrefix(slashpath.Clean(dir)+"/", at+"/") && len(at) > len(deepest) {
-			name, deepest = mount.Name, at
+			name = mount.Name
+			deepest = at
 		}
 	}
+
 	for i := range pod.Spec.Volumes {
 		if pod.Spec.Volumes[i].Name == name {
 			return &pod.Spec.Volumes[i]

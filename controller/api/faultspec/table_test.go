@@ -65,13 +65,15 @@ func effective(k chaos.Kind, params map[string]string) map[string]string {
 func TestRoundTrip(t *testing.T) {
 	for _, k := range resourceKinds() {
 		t.Run(k.Name, func(t *testing.T) {
-			examples, required := map[string]string{}, map[string]string{}
+			examples := map[string]string{}
+			required := map[string]string{}
 			for _, p := range k.Params {
 				examples[p.Name] = p.Example
 				if p.Required {
 					required[p.Name] = p.Example
 				}
 			}
+
 			cases := []map[string]string{examples, required}
 			// One optional parameter at a time finds two parameters that are bound to the same field.
 			for _, p := range k.Params {
@@ -79,6 +81,7 @@ func TestRoundTrip(t *testing.T) {
 				one[p.Name] = p.Example
 				cases = append(cases, one)
 			}
+
 			for _, params := range cases {
 				f := stored(t, build(t, k.Name, params))
 				kind, got := Of(f)

@@ -22,7 +22,10 @@ func FromTemplate(t *v1alpha1.ChaosTemplate, x *v1alpha1.WorkflowExperiment) (v1
 	if err := setFields(&s.Fault, x.Set); err != nil {
 		return s, fmt.Errorf("template %q: %w", x.Template, err)
 	}
-	s.Target.Cluster, s.Target.Selector, s.Target.Pods = x.Cluster, x.Selector.DeepCopy(), slices.Clone(x.Pods)
+
+	s.Target.Cluster = x.Cluster
+	s.Target.Selector = x.Selector.DeepCopy()
+	s.Target.Pods = slices.Clone(x.Pods)
 	s.AcceptRisks = AddRisks(s.AcceptRisks, x.AcceptRisks...)
 	if own := x.Canary.DeepCopy(); own != nil {
 		if own.Objectives == nil && s.Canary != nil {
@@ -30,6 +33,7 @@ func FromTemplate(t *v1alpha1.ChaosTemplate, x *v1alpha1.WorkflowExperiment) (v1
 		}
 		s.Canary = own
 	}
+
 	if x.Duration != nil {
 		length, err := x.Duration.Parse()
 		if err != nil {
@@ -48,11 +52,13 @@ func setFields(f *v1alpha1.Fault, set map[string]v1alpha1.FaultValue) error {
 		if err != nil {
 			return fmt.Errorf("read fault: %w", err)
 		}
+
 		for _, member := range whole { // exactly one member is set
 			fields, ok := member.(map[string]any)
 			if !ok {
 				return fmt.Errorf("the fault has no field %q", name)
 			}
+
 			var changed v1alpha1.Fault
 			for _, value := range interpretations(string(set[name])) {
 				fields[name] = value

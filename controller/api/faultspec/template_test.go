@@ -12,12 +12,20 @@ import (
 
 func TestFieldsAreSetByTheirNames(t *testing.T) {
 	f := func() v1alpha1.Fault {
-		return v1alpha1.Fault{StatementDelay: &v1alpha1.StatementDelay{Statement: "select 1", Delay: metav1.Duration{Duration: time.Second}, NetworkTraffic: v1alpha1.NetworkTraffic{Ports: []int32{5432}}}}
+		return v1alpha1.Fault{
+			StatementDelay: &v1alpha1.StatementDelay{
+				Statement:      "select 1",
+				Delay:          metav1.Duration{Duration: time.Second},
+				NetworkTraffic: v1alpha1.NetworkTraffic{Ports: []int32{5432}},
+			},
+		}
 	}
 	delay := f()
 	require.NoError(t, setFields(&delay, map[string]v1alpha1.FaultValue{"statement": "42", "delay": "200ms", "replication": "true"}))
 	want := f()
-	want.StatementDelay.Statement, want.StatementDelay.Delay.Duration, want.StatementDelay.Replication = "42", 200*time.Millisecond, true
+	want.StatementDelay.Statement = "42"
+	want.StatementDelay.Delay.Duration = 200 * time.Millisecond
+	want.StatementDelay.Replication = true
 	require.Equal(t, want, delay)
 	threads := v1alpha1.Fault{ThreadLimit: &v1alpha1.ThreadLimit{}}
 	require.NoError(t, setFields(&threads, map[string]v1alpha1.FaultValue{"spare": "7"}))

@@ -18,6 +18,7 @@ func WindowWarning(s *v1alpha1.ChaosScheduleSpec, now time.Time, length time.Dur
 	if len(s.Windows) == 0 || badZone != nil || badTimes != nil || badDeadline != nil {
 		return ""
 	}
+
 	for i := range s.Windows {
 		var due time.Time
 		for day := -1; day <= 366; day++ { // yesterday's window can extend into today
@@ -25,6 +26,7 @@ func WindowWarning(s *v1alpha1.ChaosScheduleSpec, now time.Time, length time.Dur
 			if err != nil {
 				return ""
 			}
+
 			last := to.Add(-length)
 			if from.IsZero() || last.Before(from) {
 				continue
@@ -38,6 +40,7 @@ func WindowWarning(s *v1alpha1.ChaosScheduleSpec, now time.Time, length time.Dur
 			}
 		}
 	}
+
 	return fmt.Sprintf("no run can start in the next 12 months, because no time of schedule %q lets a run start and finish inside a window: "+
 		"change schedule, windows or startingDeadline", s.Schedule)
 }

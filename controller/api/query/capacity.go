@@ -419,8 +419,9 @@ func (c *Capacity) UsageGaps() []string {
 	young := c.Young()
 	if len(young) > 0 {
 		first := slices.MinFunc(young, func(a, b InstanceCapacity) int { return a.MissingHours - b.MissingHours })
-		gaps = append(gaps, fmt.Sprintf("Less than a week of data for %d of %s, so their peaks can be higher. The next advice is due in %s.",
-			len(young), units.Counted(len(c.Instances), "instance"), units.Counted(first.MissingHours, "hour")))
+		gaps = append(gaps,
+			fmt.Sprintf("Less than a week of data for %d of %s, so their peaks can be higher. The next advice is due in %s.",
+				len(young), units.Counted(len(c.Instances), "instance"), units.Counted(first.MissingHours, "hour")))
 	}
 
 	if len(c.Unmeasured) > 0 {
@@ -429,7 +430,8 @@ func (c *Capacity) UsageGaps() []string {
 
 	if len(c.Silent) > 0 {
 		nodes := slices.Sorted(maps.Keys(c.Silent))
-		gaps = append(gaps, fmt.Sprintf("No data from %s with an agent that is outdated or not responding: %s.", units.Counted(len(nodes), "node"), someOf(nodes)))
+		gaps = append(gaps, fmt.Sprintf("No data from %s with an agent that is outdated or not responding: %s.",
+			units.Counted(len(nodes), "node"), someOf(nodes)))
 	}
 
 	if c.Omitted > 0 {

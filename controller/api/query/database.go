@@ -173,7 +173,8 @@ func (d *Database) Counts(f *agentpb.Finding) bool {
 
 // Size counts the shards, members and nodes in words.
 func (d *Database) Size() string {
-	nodes, members := map[string]bool{}, d.Members()
+	nodes := map[string]bool{}
+	members := d.Members()
 	for _, m := range members {
 		nodes[m.Node] = true
 	}

@@ -70,9 +70,7 @@ type Client interface {
 // Ask sends a query about a namespace, or about all if that is empty.
 func (k Kind[Request, Reply]) Ask(ctx context.Context, c Client, namespace string, request Request) (Reply, error) {
 	var reply Reply
-
 	err := c.Send(ctx, Call{Description: k.Description, Namespace: namespace, Request: request, Reply: &reply})
-
 	return reply, err
 }
 
@@ -84,7 +82,6 @@ func (k Kind[Request, Reply]) Answer(ctx context.Context, call Call, handle Hand
 	}
 
 	*call.Reply.(*Reply) = reply
-
 	return nil
 }
 
@@ -93,12 +90,9 @@ var decoders = map[v1alpha1.QueryType]func(v1alpha1.DiagnosticQuerySpec) (Call, 
 
 func define[Request, Reply any](t v1alpha1.QueryType, scope Scope, permission Permission) Kind[Request, Reply] {
 	description := Description{Type: t, Scope: scope, Permission: permission}
-
 	decoders[t] = func(spec v1alpha1.DiagnosticQuerySpec) (Call, error) {
 		var request Request
-
 		err := copyFields(spec, &request)
-
 		return Call{Description: description, Request: request, Reply: new(Reply)}, err
 	}
 
@@ -127,9 +121,7 @@ func CallOf(q *v1alpha1.DiagnosticQuery, controllerNamespace string) (Call, erro
 // Spec returns the call as the spec of a DiagnosticQuery, without a key.
 func (c Call) Spec() (v1alpha1.DiagnosticQuerySpec, error) {
 	spec := v1alpha1.DiagnosticQuerySpec{Type: c.Type, AllNamespaces: c.Namespace == ""}
-
 	err := copyFields(c.Request, &spec)
-
 	return spec, err
 }
 

@@ -40,7 +40,6 @@ func fieldsOf(t *testing.T, value any) map[string]any {
 // A field of a request that the spec lacks would be lost on its way, and one that no request has would be ignored.
 func TestRequestsHaveTheFieldsOfTheSpec(t *testing.T) {
 	var full v1alpha1.DiagnosticQuerySpec
-
 	require.NoError(t, json.Unmarshal([]byte(`{"pod": "a", "policy": "a", "database": "a", "templates": ["a"], "node": "a",
 		"digest": "a", "refresh": true, "changesSince": "2026-01-01T00:00:00Z", "at": "2026-01-01T00:00:00Z", "windowSeconds": 30,
 		"records": {}, "compare": {}, "metrics": {}, "pool": "a", "fit": {}, "without": "a"}`), &full))
@@ -70,7 +69,6 @@ func TestRequestsHaveTheFieldsOfTheSpec(t *testing.T) {
 
 func jsonNames(of reflect.Type) map[string]bool {
 	names := map[string]bool{}
-
 	for _, field := range reflect.VisibleFields(of) {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		if !field.Anonymous && name != "-" {

@@ -199,6 +199,7 @@ func (r *Records) Dropped(zone *time.Location) (lines []string) {
 			}
 		}
 	}
+
 	for i, line := range lines {
 		lines[i] = someOf(members[line]) + ": " + line
 	}

@@ -110,7 +110,8 @@ func (f *csvFile) writeRows(rows [][]string) error {
 }
 
 func (r Record) cells() []string {
-	x, t := r.Record.Value, r.Record.Value.GetTimeSplit()
+	x := r.Record.Value
+	t := r.Record.Value.GetTimeSplit()
 	return []string{
 		timeCell(r.End()), r.Member, r.Shard, x.GetKind(), x.GetClass(), secondsCell(x.GetDuration()), x.GetUser(), x.GetRole(),
 		x.GetDatabase(), x.GetApplication(), x.GetClient(), x.GetCode(), fmt.Sprint(x.GetRows()), x.GetDigest(), x.GetStatement(),

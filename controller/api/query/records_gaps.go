@@ -52,7 +52,8 @@ var gapKinds = map[string]string{
 
 func gapText(g *agentpb.RecordGap, zone *time.Location) string {
 	const layout = "Jan 2 15:04"
-	since, until := g.GetSince().AsTime().In(zone), g.GetUntil().AsTime().In(zone)
+	since := g.GetSince().AsTime().In(zone)
+	until := g.GetUntil().AsTime().In(zone)
 	if g.GetReason() == agentpb.GapUnmonitored {
 		return "the records on this node start at " + until.Format(layout)
 	}

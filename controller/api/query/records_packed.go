@@ -49,7 +49,8 @@ func (r *Records) Pack() error {
 
 	const windowBytes = 1 << 20
 	compressor, err := zstd.NewWriter(nil,
-		zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(windowBytes), zstd.WithLowerEncoderMem(true))
+		zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(windowBytes),
+		zstd.WithLowerEncoderMem(true))
 	if err != nil {
 		return err
 	}

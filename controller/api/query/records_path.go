@@ -45,23 +45,28 @@ func (p *Path) Span() (start time.Time, length time.Duration) {
 func (p *Path) Summary() string {
 	var inGateways, most time.Duration
 	var slowest string
-	spent, probable := map[string]time.Duration{}, map[string]bool{}
+	spent := map[string]time.Duration{}
+	probable := map[string]bool{}
 	for _, s := range p.Steps {
 		place := s.Place()
 		if s.Gateway {
-			inGateways, place = inGateways+s.Duration(), ""
+			inGateways = inGateways + s.Duration()
+			place = ""
 		} else {
 			spent[place] += s.Duration()
 			if spent[place] > most {
-				slowest, most = place, spent[place]
+				slowest = place
+				most = spent[place]
 			}
 		}
 		probable[place] = probable[place] || s.Probable
 	}
+
 	short := func(d time.Duration) time.Duration { return cmp.Or(d.Round(time.Millisecond), d) }
 	if probable[slowest] || probable[""] && slowest != "" {
 		slowest += " (a probable match)"
 	}
+
 	switch {
 	case slowest == "":
 		return fmt.Sprintf("the gateway took %v; no shard has a record, so the time in the shards is unknown", short(inGateways))

@@ -20,7 +20,8 @@ func (r *Records) Verdict() verdict.Verdict {
 		return verdict.Unknown("no member was searched").Lacking(r.Failures()...)
 	}
 
-	scope := fmt.Sprintf("the records of %s from %s to %s", someOf(names), r.From.UTC().Format(time.RFC3339), r.To.UTC().Format(time.RFC3339))
+	scope := fmt.Sprintf("the records of %s from %s to %s", someOf(names), r.From.UTC().Format(time.RFC3339),
+		r.To.UTC().Format(time.RFC3339))
 	return verdict.Good(scope, "asked the agents of "+units.Counted(len(names), "member")).Lacking(r.Failures()...)
 }
 

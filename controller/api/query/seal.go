@@ -52,6 +52,7 @@ func open(key hpke.PrivateKey, sealed []byte, reply any) error {
 	if err != nil {
 		return fmt.Errorf("decrypt the reply: %w", err)
 	}
+
 	r, err := gzip.NewReader(bytes.NewReader(compressed))
 	if err == nil {
 		err = json.NewDecoder(io.LimitReader(r, maxOpened)).Decode(reply)

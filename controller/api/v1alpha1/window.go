@@ -10,7 +10,8 @@ import (
 // zero times if none opens on that day. It respects daylight saving changes, and fails if From or To is
 // not a time of day.
 func (w *Window) On(day time.Time) (from, to time.Time, err error) {
-	begin, end := 0, 0
+	begin := 0
+	end := 0
 	for _, x := range []struct {
 		text string
 		into *int
@@ -25,12 +26,14 @@ func (w *Window) On(day time.Time) (from, to time.Time, err error) {
 		}
 		*x.into = 60*t.Hour() + t.Minute()
 	}
+
 	if len(w.Days) > 0 && !slices.Contains(w.Days, Weekday(day.Weekday().String())) {
 		return from, to, nil
 	}
 	if end <= begin {
 		end += 24 * 60
 	}
+
 	at := func(minute int) time.Time {
 		return time.Date(day.Year(), day.Month(), day.Day(), 0, minute, 0, 0, day.Location())
 	}
@@ -56,6 +59,7 @@ func (w *Window) Next(now time.Time, zone TimeZone) (from, to time.Time, err err
 	if err != nil {
 		return from, to, fmt.Errorf("unknown time zone %q: use an IANA name such as Europe/Berlin", zone)
 	}
+
 	year, month, today := now.In(location).Date()
 	for day := today - 1; day <= today+7; day++ { // yesterday's window can extend into today
 		from, to, err = w.On(time.Date(year, month, day, 12, 0, 0, 0, location))

@@ -38,9 +38,12 @@ func clockOffset(s *agentpb.StatusReply, received time.Time, was time.Duration) 
 }
 
 // convertTimes is a gRPC interceptor that converts timestamps to and from the agent's clock.
-func (p *peer) convertTimes(ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+func (p *peer) convertTimes(
+	ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
+) error {
 	s, _ := p.status()
-	request, answer := r.(proto.Message), reply.(proto.Message)
+	request := r.(proto.Message)
+	answer := reply.(proto.Message)
 	if s.Ahead != 0 {
 		request = proto.Clone(request)
 		shift(request, s.Ahead)
@@ -55,12 +58,14 @@ func shift(m proto.Message, by time.Duration) {
 	if by == 0 {
 		return
 	}
+
 	// Range fails only if the callback fails.
 	_ = protorange.Range(m.ProtoReflect(), func(v protopath.Values) error {
 		if inner, ok := v.Index(-1).Value.Interface().(protoreflect.Message); ok {
 			if t, ok := inner.Interface().(*timestamppb.Timestamp); ok {
 				moved := timestamppb.New(t.AsTime().Add(by))
-				t.Seconds, t.Nanos = moved.GetSeconds(), moved.GetNanos()
+				t.Seconds = moved.GetSeconds()
+				t.Nanos = moved.GetNanos()
 			}
 		}
 		return nil

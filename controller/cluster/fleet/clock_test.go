@@ -32,7 +32,8 @@ func TestAgentsWithWrongClocksAreUnderstood(t *testing.T) {
 		"right":          {0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ca, dir := newAuthority(t), t.TempDir()
+			ca := newAuthority(t)
+			dir := t.TempDir()
 			ca.write(dir, "mooring-controller", time.Hour)
 			agent := newFakeAgent(t, "", ca, "mooring-agent", time.Hour)
 			began := time.Now().Add(-time.Minute)
@@ -54,7 +55,10 @@ func TestAgentsWithWrongClocksAreUnderstood(t *testing.T) {
 			require.WithinDuration(t, began.Add(off), s.Reply.GetFaults()[0].GetStarted().AsTime(), 0)
 
 			until := time.Now().Add(time.Minute)
-			r := &agentpb.ApplyRequest{Uid: "u", Desired: &agentpb.ApplyRequest_Fault{Fault: &agentpb.FaultSpec{NotAfter: timestamppb.New(until)}}}
+			r := &agentpb.ApplyRequest{
+				Uid:     "u",
+				Desired: &agentpb.ApplyRequest_Fault{Fault: &agentpb.FaultSpec{NotAfter: timestamppb.New(until)}},
+			}
 			_, err = f.Apply(t.Context(), "n1", 0, r)
 			require.NoError(t, err)
 			require.WithinDuration(t, until.Add(s.Ahead), agent.asked[0].GetFault().GetNotAfter().AsTime(), 0)

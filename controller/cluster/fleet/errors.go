@@ -71,6 +71,7 @@ func (e *Error) Error() string {
 	case NotLeading:
 		message = "this controller is not the leader"
 	}
+
 	if e.Err != nil {
 		message += ": " + Text(e.Err)
 	}
@@ -112,6 +113,7 @@ func reasonOf(err, handshake error) Reason {
 	if errors.As(err, &own) {
 		return own.Reason
 	}
+
 	var files *filesError
 	var verify *tls.CertificateVerificationError
 	var alert tls.AlertError

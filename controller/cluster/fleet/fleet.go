@@ -97,6 +97,7 @@ func New(o Options) *Fleet {
 	if f.onChange == nil {
 		f.onChange = func(string) {}
 	}
+
 	if f.onFaults == nil {
 		f.onFaults = f.onChange
 	}
@@ -119,6 +120,7 @@ func (f *Fleet) Set(all []Endpoint) {
 	for _, e := range all {
 		want[e.Node] = e
 	}
+
 	var gone []*peer
 	var changed []string
 	for node, old := range f.endpoints {
@@ -133,11 +135,13 @@ func (f *Fleet) Set(all []Endpoint) {
 			delete(f.peers, node)
 		}
 	}
+
 	for node := range want {
 		if _, ok := f.endpoints[node]; !ok {
 			changed = append(changed, node)
 		}
 	}
+
 	f.endpoints = want
 	maps.DeleteFunc(f.lastSeen, func(_ string, at time.Time) bool { return time.Since(at) > restartGrace })
 	f.forgetRosters()
@@ -146,6 +150,7 @@ func (f *Fleet) Set(all []Endpoint) {
 	for _, p := range gone {
 		<-p.done
 	}
+
 	for _, node := range changed {
 		f.onChange(node)
 	}
@@ -157,6 +162,7 @@ func (f *Fleet) startMissing() {
 	if f.epoch.Load() == 0 {
 		return
 	}
+
 	missing := len(f.endpoints) - len(f.peers)
 	for node, e := range f.endpoints {
 		if f.peers[node] != nil {
@@ -214,6 +220,7 @@ func (f *Fleet) SetEpoch(epoch uint64) {
 			delete(f.peers, node)
 		}
 	}
+
 	f.startMissing()
 	f.mu.Unlock()
 	for _, p := range gone {
@@ -266,6 +273,7 @@ func (f *Fleet) Status(node string) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
+
 	s, err := p.status()
 	if err != nil {
 		return Status{}, err
@@ -287,14 +295,17 @@ func (f *Fleet) Apply(ctx context.Context, node string, session uint64, r *agent
 	if err != nil {
 		return nil, err
 	}
+
 	c, err := p.clientFor(session)
 	if err != nil {
 		return nil, err
 	}
+
 	epoch := f.epoch.Load()
 	if epoch == 0 {
 		return nil, &Error{Node: node, Reason: NotLeading}
 	}
+
 	stamped := proto.Clone(r).(*agentpb.ApplyRequest)
 	stamped.Epoch = epoch
 	return c.Apply(ctx, stamped)
@@ -344,6 +355,7 @@ func (f *Fleet) Without(nodes map[string]bool) int {
 	if f.Epoch() == 0 {
 		return 0
 	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	n := 0

@@ -22,7 +22,8 @@ import (
 
 func TestAnAgentIsConnectedTo(t *testing.T) {
 	started := time.Now()
-	ca, dir := newAuthority(t), t.TempDir()
+	ca := newAuthority(t)
+	dir := t.TempDir()
 	ca.write(dir, "mooring-controller", time.Hour)
 	agent := newFakeAgent(t, "", ca, "mooring-agent", time.Hour)
 	f, changes := newFleet(t, dir)
@@ -54,7 +55,8 @@ func TestAnAgentIsConnectedTo(t *testing.T) {
 		require.Equal(t, "f", s.Reply.GetFaults()[0].GetUid())
 	})
 	t.Run("that a server does not answer any more is news, and how far it is behind is not", func(t *testing.T) {
-		up, down := true, false
+		up := true
+		down := false
 		agent.set(func(r *agentpb.StatusReply) { r.Instances[0].Active = &agentpb.Active{Up: &up, Role: "replica"} })
 		require.Equal(t, "n1", <-changes)
 		agent.set(func(r *agentpb.StatusReply) { r.Instances[0].Active.Lag = durationpb.New(time.Second) })
@@ -114,7 +116,8 @@ func TestAnAgentIsConnectedTo(t *testing.T) {
 }
 
 func TestAgentUnavailableReasons(t *testing.T) {
-	ca, other := newAuthority(t), newAuthority(t)
+	ca := newAuthority(t)
+	other := newAuthority(t)
 	for name, c := range map[string]struct {
 		ours   *authority
 		name   string
@@ -128,8 +131,12 @@ func TestAgentUnavailableReasons(t *testing.T) {
 		"another name":               {ca, "postgres", ca, time.Hour, nil, Certificate, "postgres"},
 		"expired":                    {ca, "mooring-agent", ca, -time.Hour, nil, Certificate, "expired"},
 		"our certificate is refused": {other, "mooring-agent", ca, time.Hour, nil, Certificate, "certificate"},
-		"too old":                    {ca, "mooring-agent", ca, time.Hour, func(r *agentpb.StatusReply) { r.ProtocolVersion = 1 }, TooOld, "version 1"},
-		"another node":               {ca, "mooring-agent", ca, time.Hour, func(r *agentpb.StatusReply) { r.NodeName = "n2" }, WrongNode, `"n2"`},
+		"too old": {
+			ca, "mooring-agent", ca, time.Hour, func(r *agentpb.StatusReply) { r.ProtocolVersion = 1 }, TooOld, "version 1",
+		},
+		"another node": {
+			ca, "mooring-agent", ca, time.Hour, func(r *agentpb.StatusReply) { r.NodeName = "n2" }, WrongNode, `"n2"`,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -138,10 +145,12 @@ func TestAgentUnavailableReasons(t *testing.T) {
 				// The agent is trusted; it is the agent that does not trust us.
 				require.NoError(t, os.WriteFile(filepath.Join(dir, "ca.crt"), ca.pem, 0o600))
 			}
+
 			agent := newFakeAgent(t, "", c.signed, c.name, c.until)
 			if c.reply != nil {
 				c.reply(agent.reply)
 			}
+
 			f, _ := newFleet(t, dir)
 			f.Set([]Endpoint{{Node: "n1", Address: agent.address, Ready: true}})
 			becomes(t, f, c.want)
@@ -154,6 +163,7 @@ func TestAgentUnavailableReasons(t *testing.T) {
 			require.Empty(t, agent.asked, "nothing was asked of it")
 		})
 	}
+
 	t.Run("no files", func(t *testing.T) {
 		agent := newFakeAgent(t, "", ca, "mooring-agent", time.Hour)
 		f, _ := newFleet(t, t.TempDir())
@@ -203,18 +213,20 @@ func TestEveryRequestHasADeadline(t *testing.T) {
 		soon, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		for want, ctx := range map[time.Duration]context.Context{requestTimeout: t.Context(), time.Second: soon} {
-			require.NoError(t, withDefaultTimeout(ctx, "", nil, nil, nil, func(ctx context.Context, _ string, _, _ any, _ *grpc.ClientConn, _ ...grpc.CallOption) error {
-				end, ok := ctx.Deadline()
-				require.True(t, ok)
-				require.Equal(t, want, time.Until(end))
-				return nil
-			}))
+			require.NoError(t, withDefaultTimeout(ctx, "", nil, nil, nil,
+				func(ctx context.Context, _ string, _, _ any, _ *grpc.ClientConn, _ ...grpc.CallOption) error {
+					end, ok := ctx.Deadline()
+					require.True(t, ok)
+					require.Equal(t, want, time.Until(end))
+					return nil
+				}))
 		}
 	})
 }
 
 func TestConnectionsComeBack(t *testing.T) {
-	ca, dir := newAuthority(t), t.TempDir()
+	ca := newAuthority(t)
+	dir := t.TempDir()
 	ca.write(dir, "mooring-controller", time.Hour)
 	agent := newFakeAgent(t, "", ca, "mooring-agent", time.Hour)
 	f, _ := newFleet(t, dir)
@@ -250,12 +262,15 @@ func TestPriorityAgentsConnectWithoutDelay(t *testing.T) {
 		require.GreaterOrEqual(t, delay, headStart)
 		longest = max(longest, delay)
 	}
+
 	require.Greater(t, longest, agents*connectSpacing/2, "the other connections are staggered")
 	require.LessOrEqual(t, longest, headStart+agents*connectSpacing)
 }
 
 func TestCertificatesAreRotatedWithoutARestart(t *testing.T) {
-	old, new, dir := newAuthority(t), newAuthority(t), t.TempDir()
+	old := newAuthority(t)
+	new := newAuthority(t)
+	dir := t.TempDir()
 	old.write(dir, "mooring-controller", time.Hour)
 	agent := newFakeAgent(t, "", old, "mooring-agent", time.Hour)
 	f, _ := newFleet(t, dir)
@@ -280,7 +295,8 @@ func TestCertificatesAreRotatedWithoutARestart(t *testing.T) {
 }
 
 func TestAnAgentThatRestartsIsNotCountedAsAway(t *testing.T) {
-	ca, dir := newAuthority(t), t.TempDir()
+	ca := newAuthority(t)
+	dir := t.TempDir()
 	ca.write(dir, "mooring-controller", time.Hour)
 	agent := newFakeAgent(t, "", ca, "mooring-agent", time.Hour)
 	f, _ := newFleet(t, dir)
@@ -303,7 +319,8 @@ func TestAnAgentThatRestartsIsNotCountedAsAway(t *testing.T) {
 
 func TestManyAgentsCostLittle(t *testing.T) {
 	const n = 200
-	ca, dir := newAuthority(t), t.TempDir()
+	ca := newAuthority(t)
+	dir := t.TempDir()
 	ca.write(dir, "mooring-controller", time.Hour)
 	before := runtime.NumGoroutine()
 	f, _ := newFleet(t, dir)
@@ -311,6 +328,7 @@ func TestManyAgentsCostLittle(t *testing.T) {
 	for i := range n {
 		all = append(all, Endpoint{Node: fmt.Sprint("n", i), Address: "127.0.0.1:1", Ready: true})
 	}
+
 	f.Set(all)
 	require.Eventually(t, func() bool { return f.Count()[string(Unreachable)] == n }, eventually, 10*time.Millisecond)
 	f.Set(all)

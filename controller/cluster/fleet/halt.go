@@ -65,6 +65,7 @@ func haltAll(ctx, answering context.Context, o Options, addresses []string, answ
 			}
 		})
 	}
+
 	wg.Wait()
 	return all
 }
@@ -72,7 +73,8 @@ func haltAll(ctx, answering context.Context, o Options, addresses []string, answ
 // haltOne stops the faults of one agent. It waits for the first response until answering ends, and calls
 // answered when that arrives.
 func haltOne(ctx, answering context.Context, h *handshaker, address string, answered func()) (ended []string, err error) {
-	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(h), grpc.WithDisableServiceConfig(), grpc.WithNoProxy(),
+	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(h), grpc.WithDisableServiceConfig(),
+		grpc.WithNoProxy(),
 		grpc.WithReadBufferSize(buffer), grpc.WithWriteBufferSize(buffer), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReply)))
 	if err != nil {
 		return nil, fmt.Errorf("connect: %w", err)
@@ -83,6 +85,7 @@ func haltOne(ctx, answering context.Context, h *handshaker, address string, answ
 	if err != nil {
 		return nil, &Error{Node: address, Reason: reasonOf(err, h.failure()), Err: cmp.Or(context.Cause(answering), err)}
 	}
+
 	answered()
 	var errs []error
 	for _, w := range Withdraw(ctx, client, max(1, s.GetEpoch()), s.Stoppable()) {
@@ -115,14 +118,17 @@ func Withdraw(ctx context.Context, client agentpb.AgentClient, epoch uint64, fau
 			all = append(all, Withdrawal{Fault: f})
 		}
 	}
+
 	var wg sync.WaitGroup
 	for i := range all {
 		w := &all[i]
 		wg.Go(func() {
 			reply, err := client.Apply(ctx, &agentpb.ApplyRequest{Uid: w.Fault.GetUid(), Withdraw: true, Epoch: epoch})
-			w.Now, w.Err = reply.GetFault(), err
+			w.Now = reply.GetFault()
+			w.Err = err
 		})
 	}
+
 	wg.Wait()
 	return all
 }

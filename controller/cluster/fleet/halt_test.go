@@ -16,12 +16,18 @@ import (
 )
 
 func TestHaltEndsActiveFaults(t *testing.T) {
-	ca, dir := newAuthority(t), t.TempDir()
+	ca := newAuthority(t)
+	dir := t.TempDir()
 	ca.write(dir, "mooring-controller", time.Hour)
 	agent := newFakeAgent(t, "", ca, "mooring-agent", time.Hour)
 	o := Options{TLSDir: dir, ServerName: "mooring-agent", Log: slog.New(slog.DiscardHandler)}
-	faults := []*agentpb.Fault{{Uid: "old", Phase: "ended"}, {Uid: "a", Phase: "active"}, {Uid: "b", Phase: "stuck"}, {Uid: "no", Kind: "freeze", Phase: "active"}}
-	agent.set(func(r *agentpb.StatusReply) { r.Epoch, r.Faults = 41, faults })
+	faults := []*agentpb.Fault{
+		{Uid: "old", Phase: "ended"}, {Uid: "a", Phase: "active"}, {Uid: "b", Phase: "stuck"}, {Uid: "no", Kind: "freeze", Phase: "active"},
+	}
+	agent.set(func(r *agentpb.StatusReply) {
+		r.Epoch = 41
+		r.Faults = faults
+	})
 
 	h := Halt(t.Context(), o, []string{agent.address})[0]
 	require.ErrorContains(t, h.Err, `stop freeze "no": it says no`)
@@ -61,7 +67,8 @@ func TestEachResponseExtendsTheIdleTimeout(t *testing.T) {
 
 // Six agents respond, the first only on its second connection. The seventh never responds.
 func TestHaltKeepsWaitingWhileAgentsRespond(t *testing.T) {
-	ca, dir := newAuthority(t), t.TempDir()
+	ca := newAuthority(t)
+	dir := t.TempDir()
 	ca.write(dir, "mooring-controller", time.Hour)
 	agent := newFakeAgent(t, "", ca, "mooring-agent", time.Hour)
 	agent.set(func(r *agentpb.StatusReply) { r.Faults = []*agentpb.Fault{{Uid: "a", Phase: "active"}} })

@@ -111,6 +111,7 @@ func newFakeAgent(t *testing.T, address string, a *authority, name string, until
 	if address == "" {
 		address = "127.0.0.1:0"
 	}
+
 	var l net.Listener
 	require.Eventually(t, func() bool { l, err = net.Listen("tcp", address); return err == nil }, eventually, 10*time.Millisecond)
 	f.address = l.Addr().String()
@@ -138,16 +139,19 @@ func (f *fakeAgent) Watch(r *agentpb.WatchRequest, s grpc.ServerStreamingServer[
 	if !r.GetBrief() || r.GetInterval().AsDuration() != watchInterval {
 		return status.Error(codes.InvalidArgument, "not what a controller asks for")
 	}
+
 	for {
 		f.mu.Lock()
 		reply := proto.Clone(f.reply).(*agentpb.StatusReply)
 		if f.ahead != nil {
 			reply.Time = timestamppb.New(time.Now().Add(*f.ahead))
 		}
+
 		f.mu.Unlock()
 		if err := s.Send(reply); err != nil {
 			return err
 		}
+
 		select {
 		case <-s.Context().Done():
 			return nil
@@ -168,6 +172,7 @@ func (f *fakeAgent) Apply(ctx context.Context, r *agentpb.ApplyRequest) (*agentp
 	if r.GetUid() == "no" {
 		return nil, status.Error(codes.FailedPrecondition, "it says no")
 	}
+
 	reply := &agentpb.ApplyReply{Instance: r.GetInstance()}
 	if r.GetWithdraw() {
 		reply.Fault = &agentpb.Fault{Uid: r.GetUid(), Phase: "ended"}
@@ -182,7 +187,11 @@ func (f *fakeAgent) Status(context.Context, *agentpb.StatusRequest) (*agentpb.St
 }
 
 func (f *fakeAgent) History(_ context.Context, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
-	return &agentpb.HistoryReply{Instance: r.GetInstance(), Remembered: r.GetSince(), Steps: []*agentpb.HistoryStep{{Start: r.GetUntil()}}}, nil
+	return &agentpb.HistoryReply{
+		Instance:   r.GetInstance(),
+		Remembered: r.GetSince(),
+		Steps:      []*agentpb.HistoryStep{{Start: r.GetUntil()}},
+	}, nil
 }
 
 // newFleet makes a fleet that leads under epoch 7, with the certificates in dir.

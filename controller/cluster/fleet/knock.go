@@ -12,7 +12,8 @@ const (
 	// overdueAfter is the age of a status at which its node is tested. A status can be one tick late.
 	overdueAfter = watchInterval + 1500*time.Millisecond
 	// Several short attempts tolerate both a lost packet and a pause of the controller.
-	knockAttempts, knockTimeout = 2, time.Second
+	knockAttempts = 2
+	knockTimeout  = time.Second
 )
 
 // Address returns the address of a node's agent, or "" if the node has no agent pod.

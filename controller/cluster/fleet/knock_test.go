@@ -21,12 +21,14 @@ func TestANodeRespondsWithoutItsAgent(t *testing.T) {
 }
 
 func TestAnOverdueStatusShowsASilentNode(t *testing.T) {
-	ca, dir := newAuthority(t), t.TempDir()
+	ca := newAuthority(t)
+	dir := t.TempDir()
 	ca.write(dir, "mooring-controller", time.Hour)
 	agent := newFakeAgent(t, "", ca, "mooring-agent", time.Hour)
 	f, _ := newFleet(t, dir)
 	var responds atomic.Bool
-	f.overdue, f.stale = 10*time.Millisecond, time.Hour
+	f.overdue = 10 * time.Millisecond
+	f.stale = time.Hour
 	f.knock = func(context.Context, string) bool { return responds.Load() }
 	f.Set([]Endpoint{{Node: "n1", Address: agent.address, Ready: true}})
 	await := func(silent bool) {

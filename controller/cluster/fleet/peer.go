@@ -85,13 +85,16 @@ func (p *peer) run(ctx context.Context, wait time.Duration) {
 		if ctx.Err() != nil {
 			break
 		}
+
 		p.failed(err, h.failure())
 		if time.Since(startedAt) > maxBackoff {
 			pause = p.fleet.pause
 		}
+
 		wait = pause/2 + time.Duration(rand.Int64N(int64(pause)))
 		pause = min(2*pause, maxBackoff)
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.client = nil
@@ -101,7 +104,10 @@ func (p *peer) run(ctx context.Context, wait time.Duration) {
 func (p *peer) session(ctx context.Context, h *handshaker) error {
 	conn, err := grpc.NewClient("passthrough:///"+p.address,
 		grpc.WithTransportCredentials(h),
-		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: connectTimeout, Backoff: backoff.Config{BaseDelay: time.Hour, MaxDelay: time.Hour}}),
+		grpc.WithConnectParams(grpc.ConnectParams{
+			MinConnectTimeout: connectTimeout,
+			Backoff:           backoff.Config{BaseDelay: time.Hour, MaxDelay: time.Hour},
+		}),
 		grpc.WithReadBufferSize(buffer), grpc.WithWriteBufferSize(buffer),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReply)),
 		grpc.WithDisableServiceConfig(),
@@ -119,11 +125,13 @@ func (p *peer) session(ctx context.Context, h *handshaker) error {
 	overdue := time.AfterFunc(p.fleet.overdue, func() { p.checkOverdue(ctx) })
 	defer overdue.Stop()
 	client := &services{
-		agentpb.NewAgentClient(conn), agentpb.NewShardsClient(conn), agentpb.NewPlansClient(conn), agentpb.NewInspectionsClient(conn), agentpb.NewStoredRecordsClient(conn)}
+		agentpb.NewAgentClient(conn), agentpb.NewShardsClient(conn), agentpb.NewPlansClient(conn), agentpb.NewInspectionsClient(conn),
+		agentpb.NewStoredRecordsClient(conn)}
 	stream, err := client.Watch(ctx, &agentpb.WatchRequest{Interval: durationpb.New(watchInterval), Brief: true})
 	if err != nil {
 		return p.ended(ctx, err)
 	}
+
 	id := p.fleet.sessions.Add(1)
 	for {
 		reply, err := stream.Recv()
@@ -140,7 +148,9 @@ func (p *peer) session(ctx context.Context, h *handshaker) error {
 }
 
 // withDefaultTimeout is a gRPC interceptor that adds a timeout to requests without a deadline.
-func withDefaultTimeout(ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+func withDefaultTimeout(
+	ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
+) error {
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, requestTimeout)
@@ -163,10 +173,19 @@ func (p *peer) ended(ctx context.Context, err error) error {
 // check verifies the protocol version and the node name in a status.
 func (p *peer) check(r *agentpb.StatusReply) error {
 	if v := r.GetProtocolVersion(); v < minVersion {
-		return &Error{Node: p.node, Reason: TooOld, Err: fmt.Errorf("it uses protocol version %d (release %q), but version %d is required: upgrade the agent", v, r.GetVersion(), minVersion)}
+		return &Error{
+			Node:   p.node,
+			Reason: TooOld,
+			Err: fmt.Errorf("it uses protocol version %d (release %q), but version %d is required: upgrade the agent", v, r.GetVersion(),
+				minVersion),
+		}
 	}
 	if r.GetNodeName() != p.node {
-		return &Error{Node: p.node, Reason: WrongNode, Err: fmt.Errorf("it reports node %q: check its --node flag and which process listens at %s", r.GetNodeName(), p.address)}
+		return &Error{
+			Node:   p.node,
+			Reason: WrongNode,
+			Err:    fmt.Errorf("it reports node %q: check its --node flag and which process listens at %s", r.GetNodeName(), p.address),
+		}
 	}
 	return nil
 }
@@ -189,8 +208,10 @@ func (p *peer) recordStatus(client *services, session uint64, r *agentpb.StatusR
 	p.fleet.markSeen(p.node, s.At)
 	p.fleet.updateRoster(p.node, s, changed)
 	if s.Ahead != was.Ahead && s.Ahead != 0 {
-		p.fleet.log.Warn("the clocks of the agent and the controller differ", "component", "fleet", "node", p.node, "ahead", s.Ahead.String())
+		p.fleet.log.Warn("the clocks of the agent and the controller differ", "component", "fleet", "node", p.node, "ahead",
+			s.Ahead.String())
 	}
+
 	if first {
 		p.fleet.log.Info("agent connected", "component", "fleet", "node", p.node, "address", p.address, "version", r.GetVersion())
 	}
@@ -208,12 +229,16 @@ func (p *peer) failed(err, handshake error) {
 	if errors.As(err, &own) {
 		fail = own
 	}
+
 	p.mu.Lock()
 	changed := p.fail == nil || p.fail.Reason != reason
-	p.client, p.fail, p.last = nil, fail, Status{}
+	p.client = nil
+	p.fail = fail
+	p.last = Status{}
 	p.mu.Unlock()
 	if changed {
-		p.fleet.log.Warn("agent not connected", "component", "fleet", "node", p.node, "address", p.address, "reason", string(reason), "err", Text(err))
+		p.fleet.log.Warn("agent not connected", "component", "fleet", "node", p.node, "address", p.address, "reason", string(reason), "err",
+			Text(err))
 		p.fleet.onChange(p.node)
 	}
 }

@@ -17,7 +17,8 @@ const maxQueries = 12
 // limitQueries returns the interceptor for one connection.
 func limitQueries() grpc.UnaryClientInterceptor {
 	slots := semaphore.NewWeighted(maxQueries)
-	return func(ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+	return func(ctx context.Context, method string, r, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
+		opts ...grpc.CallOption) error {
 		if isQuery(r) {
 			if err := slots.Acquire(ctx, 1); err != nil {
 				return status.FromContextError(err).Err()
@@ -30,7 +31,8 @@ func limitQueries() grpc.UnaryClientInterceptor {
 
 func isQuery(request any) bool {
 	switch r := request.(type) {
-	case *agentpb.DiagnoseRequest, *agentpb.SessionsRequest, *agentpb.SearchRecordsRequest, *agentpb.QueryPlanRequest, *agentpb.InspectRequest:
+	case *agentpb.DiagnoseRequest, *agentpb.SessionsRequest, *agentpb.SearchRecordsRequest, *agentpb.QueryPlanRequest,
+		*agentpb.InspectRequest:
 		return true
 	case *agentpb.IndexWorkloadRequest, *agentpb.CheckLoginRequest, *agentpb.MetricsRequest:
 		return true

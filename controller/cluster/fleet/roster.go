@@ -31,7 +31,8 @@ func podsOf(r *agentpb.StatusReply) (pods []RosterPod) {
 		pods = append(pods, RosterPod{Namespace: in.GetNamespace(), Name: in.GetPod(), Policy: in.GetPolicy()})
 	}
 	for _, in := range r.GetFormerInstances() {
-		pods = append(pods, RosterPod{Namespace: in.GetNamespace(), Name: in.GetPod(), Policy: in.GetPolicy(), Until: in.GetUntil().AsTime()})
+		pods = append(pods,
+			RosterPod{Namespace: in.GetNamespace(), Name: in.GetPod(), Policy: in.GetPolicy(), Until: in.GetUntil().AsTime()})
 	}
 	return pods
 }

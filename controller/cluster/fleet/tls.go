@@ -43,7 +43,9 @@ func newFiles(dir, serverName string, log *slog.Logger) *files {
 func (f *files) current() (*tls.Config, error) {
 	config, err := f.reloader.Config()
 	if err != nil {
-		return nil, &filesError{fmt.Errorf("read certificate: %w; the Secret mounted at %q must contain tls.crt, tls.key and ca.crt", err, f.reloader.Dir)}
+		return nil, &filesError{
+			fmt.Errorf("read certificate: %w; the Secret mounted at %q must contain tls.crt, tls.key and ca.crt", err, f.reloader.Dir),
+		}
 	}
 	return config, nil
 }
@@ -66,6 +68,7 @@ func (h *handshaker) ClientHandshake(ctx context.Context, _ string, raw net.Conn
 		h.fail.Store(&err)
 		return nil, nil, err
 	}
+
 	h.fail.Store(nil)
 	return conn, info, nil
 }

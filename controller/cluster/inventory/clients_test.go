@@ -55,9 +55,13 @@ func doubtAbout(in *agentpb.Instance) string {
 }
 
 func TestClientsThatAreGoneNeedAnExplanation(t *testing.T) {
-	const address, other = "10.0.0.7", "10.0.0.8"
+	const (
+		address = "10.0.0.7"
+		other   = "10.0.0.8"
+	)
 
-	server, teller := fixture.Pod(0), fixture.Pod(7)
+	server := fixture.Pod(0)
+	teller := fixture.Pod(7)
 	teller.Name = "teller"
 	teller.Status.PodIP = address
 	teller.Status.PodIPs = []corev1.PodIP{{IP: address}}
@@ -89,7 +93,10 @@ func TestClientsThatAreGoneNeedAnExplanation(t *testing.T) {
 }
 
 func TestAnApplicationThatScalesDownRaisesNoDoubt(t *testing.T) {
-	const remaining, removed = "10.0.0.7", "10.0.0.8"
+	const (
+		remaining = "10.0.0.7"
+		removed   = "10.0.0.8"
+	)
 
 	clientAt := func(index int, address string) *corev1.Pod {
 		pod := fixture.Pod(index)

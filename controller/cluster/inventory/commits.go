@@ -75,12 +75,14 @@ func compareWithPrimary(shard []*Member) {
 	if len(primaries) != 1 || primaries[0].report.GetDurability() == nil {
 		return
 	}
+
 	primary := primaries[0]
 	replicas := slices.DeleteFunc(slices.Clone(shard), func(m *Member) bool { return m == primary })
 	if primary.report.GetDurability().GetListed() {
 		compareStandbys(primary, replicas)
 		return
 	}
+
 	for _, m := range replicas {
 		comparePosition(primary, m)
 	}
@@ -88,7 +90,8 @@ func compareWithPrimary(shard []*Member) {
 
 // compareStandbys is for a primary that lists its replicas.
 func compareStandbys(primary *Member, replicas []*Member) {
-	hosts, listed := indexHosts(replicas), map[*Member]*agentpb.Standby{}
+	hosts := indexHosts(replicas)
+	listed := map[*Member]*agentpb.Standby{}
 	var unidentified []*agentpb.Standby
 	for _, s := range primary.report.GetDurability().GetStandbys() {
 		m := hosts.standby(s, primary.Pod.Namespace)
@@ -126,24 +129,28 @@ func compareStandbys(primary *Member, replicas []*Member) {
 // compareUnlisted handles replicas that claim to follow a primary whose list does not name them. A proxy can hide
 // their addresses, and then only what holds for all unidentified standbys holds for each of them.
 func compareUnlisted(primary *Member, replicas []*Member, unidentified []*agentpb.Standby) {
-	confirmed, behind := true, true
+	confirmed := true
+	behind := true
 	for _, s := range unidentified {
 		confirmed = confirmed && s.GetConfirmed()
 		behind = behind && s.GetBehind()
 	}
+
 	for _, m := range replicas {
 		switch {
 		case len(unidentified) == len(replicas):
 			m.compared(confirmed, behind)
 		case len(unidentified) == 0 && m.Upstream == primary.Pod.Name:
-			m.Copy, m.Contradicted = v1alpha1.CopyStopped, true
+			m.Copy = v1alpha1.CopyStopped
+			m.Contradicted = true
 		}
 	}
 }
 
 // comparePosition is for a primary that does not list its replicas.
 func comparePosition(primary, m *Member) {
-	own, due := m.report.GetDurability(), primary.report.GetDurability()
+	own := m.report.GetDurability()
+	due := primary.report.GetDurability()
 	switch {
 	case m.OutOfSync(), m.Copy == v1alpha1.CopyNoData:
 		m.Acknowledges = new(false)
@@ -152,12 +159,15 @@ func comparePosition(primary, m *Member) {
 	case m.replication.GetGroup() != "":
 		m.Acknowledges = m.Votes
 	}
+
 	if own.GetLog() == "" || own.GetLog() != due.GetLog() || m.Copy != v1alpha1.CopyCurrent {
 		return
 	}
+
 	m.confirmed = own.GetOffset() >= due.GetOffset()
 	if !m.confirmed {
-		m.Copy, m.Contradicted = v1alpha1.CopyBehind, true
+		m.Copy = v1alpha1.CopyBehind
+		m.Contradicted = true
 	}
 }
 
@@ -167,7 +177,8 @@ func (m *Member) compared(confirmed, behind bool) {
 	if !behind || m.Copy != v1alpha1.CopyCurrent && m.Copy != v1alpha1.CopyStopped {
 		return
 	}
-	m.Contradicted, m.Stale = true, true
+	m.Contradicted = true
+	m.Stale = true
 	if m.Copy == v1alpha1.CopyCurrent {
 		m.Copy = v1alpha1.CopyBehind
 		m.CopyNote = "has lacked changes of its primary for more than " + state.MaxCopyLag.String()
@@ -179,11 +190,13 @@ func storedCommits(present, primaries []*Member) *v1alpha1.ShardCommits {
 	if len(primaries) == 0 || primaries[0].CommitRule() == nil {
 		return nil
 	}
+
 	rule := primaries[0].CommitRule()
 	commits := &v1alpha1.ShardCommits{Needed: int32(rule.Needed)}
 	if rule.Needed == 0 {
 		return commits
 	}
+
 	commits.Rule = rule.Setting
 	for _, m := range present {
 		if m.Acknowledges != nil && *m.Acknowledges {

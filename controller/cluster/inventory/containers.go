@@ -39,13 +39,16 @@ func ServerContainer(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) *corev1.Contai
 	if len(pod.Spec.Containers) == 1 {
 		return &pod.Spec.Containers[0]
 	}
+
 	names := slices.Clone(operators.Of(pod).Containers)
 	for i := range p.Status.Sizes {
 		names = append(names, p.Status.Sizes[i].Container)
 	}
+
 	for i := range p.Status.Instances {
 		names = append(names, p.Status.Instances[i].Container)
 	}
+
 	for _, name := range names {
 		if c := kube.Container(pod, name); c != nil {
 			return c

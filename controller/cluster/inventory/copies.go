@@ -121,8 +121,11 @@ func (m *Member) judgeAlone(p *v1alpha1.DatabasePolicy, was v1alpha1.ShardMember
 	if p.Spec.Probe == nil {
 		was = v1alpha1.ShardMember{} // nothing could correct it
 	}
-	said, op := reportedCopy(m.report), operators.Of(m.Pod)
-	m.reported, m.Votes = said != "" || was.Reported, was.Votes
+
+	said := reportedCopy(m.report)
+	op := operators.Of(m.Pod)
+	m.reported = said != "" || was.Reported
+	m.Votes = was.Votes
 	switch {
 	case m.report != nil && m.report.Votes != nil:
 		m.Votes = m.report.Votes
@@ -131,6 +134,7 @@ func (m *Member) judgeAlone(p *v1alpha1.DatabasePolicy, was v1alpha1.ShardMember
 	case said != "" && !outOfSync(said):
 		m.Votes = nil // its role may have changed
 	}
+
 	switch {
 	case m.Unavailable():
 		m.Copy = v1alpha1.CopyUnavailable
@@ -149,19 +153,23 @@ func (m *Member) judgeAlone(p *v1alpha1.DatabasePolicy, was v1alpha1.ShardMember
 
 // judgeShard corrects what the members say by what they show together.
 func judgeShard(p *v1alpha1.DatabasePolicy, shard []*Member, stored map[string]storedMember) {
-	primaries, byName := primariesOf(shard), map[string]*Member{}
+	primaries := primariesOf(shard)
+	byName := map[string]*Member{}
 	for _, m := range shard {
 		byName[m.Pod.Name] = m
 	}
+
 	split := splitBrain(p, shard, primaries)
 	voteMoved := state.Engine(p.Spec.Engine).Description().PrimariesVote &&
 		slices.ContainsFunc(shard, func(m *Member) bool { return m.report.GetVotes() })
 	judged := make([]v1alpha1.CopyState, len(shard))
 	for i, m := range shard {
-		was, leads := stored[m.Pod.Name], slices.Contains(primaries, m)
+		was := stored[m.Pod.Name]
+		leads := slices.Contains(primaries, m)
 		if voteMoved && m.report == nil {
 			m.Votes = new(false)
 		}
+
 		last := byName[was.primary]
 		orphaned := len(primaries) == 0 && was.primary != "" && (last == nil || last.Unavailable())
 		judged[i] = m.Copy
@@ -179,6 +187,7 @@ func judgeShard(p *v1alpha1.DatabasePolicy, shard []*Member, stored map[string]s
 			judged[i] = cmp.Or(brokenUpstream(m, byName, primaries), m.Copy)
 		}
 	}
+
 	for i, m := range shard {
 		m.Copy = judged[i]
 	}
@@ -201,6 +210,7 @@ func primariesOf(shard []*Member) []*Member {
 			labeled = append(labeled, m)
 		}
 	}
+
 	if reported != nil {
 		return reported
 	}
@@ -246,7 +256,9 @@ func judgeZones(members []*Member, stored map[string]storedMember) {
 	if !slices.ContainsFunc(members, func(m *Member) bool { return m.Copy == v1alpha1.CopyNoData && zoneOf(m) != "" }) {
 		return
 	}
-	hasData, hadData := map[string]bool{}, map[string]bool{}
+
+	hasData := map[string]bool{}
+	hadData := map[string]bool{}
 	for _, m := range members {
 		if was := stored[m.Pod.Name]; was.ReplacedAt != nil || was.Reported && was.Copy != v1alpha1.CopyNoData {
 			hadData[zoneOf(m)] = true
@@ -255,6 +267,7 @@ func judgeZones(members []*Member, stored map[string]storedMember) {
 			hasData[zoneOf(m)] = true
 		}
 	}
+
 	for _, m := range members {
 		if len(hasData) > 0 && !hasData[zoneOf(m)] && hadData[zoneOf(m)] {
 			m.Copy = v1alpha1.CopyEmpty

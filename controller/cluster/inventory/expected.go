@@ -37,6 +37,7 @@ func (inv *Inventory) expects(
 			return wanted, true
 		}
 	}
+
 	// A voter counts toward the quorum for as long as the others say so. So does a whole shard of a Redis Cluster.
 	sibling := slices.IndexFunc(present, func(m Member) bool { return shardKey{m.Cluster, m.Shard} == key })
 	m := Member{Cluster: key.cluster, Shard: key.shard, Votes: x.Votes}

@@ -23,6 +23,7 @@ func (inv *Inventory) FormerInstances(ctx context.Context, namespace string) (ma
 	if err != nil {
 		return nil, err
 	}
+
 	all := map[string][]*agentpb.FormerInstance{}
 	for _, node := range nodes {
 		s, err := Connected(inv.agents.Status(node))

@@ -27,7 +27,8 @@ func GatewayLinkOf(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) GatewayLink {
 	op := operators.GatewayByLabels(pod.Labels)
 	l := GatewayLink{Engine: op.Engine, operator: op, labels: pod.Labels}
 	if p != nil {
-		l.Engine, l.Database = state.Engine(p.Spec.Engine), p.Spec.Database
+		l.Engine = state.Engine(p.Spec.Engine)
+		l.Database = p.Spec.Database
 	}
 	return l
 }
@@ -48,6 +49,7 @@ func linkGateways(all []Server) {
 		if !g.Gateway() {
 			continue
 		}
+
 		var databases []string
 		for _, x := range all {
 			if g.Serves(x) && !slices.Contains(databases, x.Database) {

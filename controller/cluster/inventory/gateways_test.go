@@ -11,10 +11,12 @@ import (
 )
 
 func TestOnlyAPolicyForGatewaysManagesThem(t *testing.T) {
-	pod, p := &corev1.Pod{}, &v1alpha1.DatabasePolicy{}
+	pod := &corev1.Pod{}
+	p := &v1alpha1.DatabasePolicy{}
 	pod.Labels = map[string]string{"cnpg.io/cluster": "a", "cnpg.io/podRole": "pooler", "role": "primary"}
 	p.Spec.Selector.MatchLabels = map[string]string{"cnpg.io/cluster": "a"}
-	p.Spec.Engine, p.Spec.Role = "postgresql", &v1alpha1.RoleSource{Label: "role", PrimaryValues: []string{"primary"}}
+	p.Spec.Engine = "postgresql"
+	p.Spec.Role = &v1alpha1.RoleSource{Label: "role", PrimaryValues: []string{"primary"}}
 	require.False(t, Matches(p, pod))
 
 	p.Spec.Engine = "pgbouncer"

@@ -33,6 +33,7 @@ func (inv *Inventory) History(ctx context.Context, node, instance string, from, 
 	if to.Sub(from) > maxHistory {
 		from = to.Add(-maxHistory)
 	}
+
 	h, err := inv.history(ctx, node, instance, from, to)
 	switch {
 	case status.Code(err) == codes.DeadlineExceeded:
@@ -40,8 +41,10 @@ func (inv *Inventory) History(ctx context.Context, node, instance string, from, 
 	case err != nil:
 		return report.Memory{Missing: fleet.Text(err)}
 	}
+
 	m := report.Memory{Begin: h.GetRemembered().AsTime(), Steps: report.StepsWithNetwork(h, peers)}
-	m.Probed, m.ProbeFailure = h.GetProbe() != nil, kube.Clip(h.GetProbe().Failure())
+	m.Probed = h.GetProbe() != nil
+	m.ProbeFailure = kube.Clip(h.GetProbe().Failure())
 	m.InGroup = h.GetProbe().GetMultiPrimary() || h.GetProbe().GetReplication().GetGroup() != ""
 	for _, s := range h.GetRoles() {
 		t := report.Turn{Since: s.GetSince().AsTime(), Role: roleOf(s)}
@@ -50,6 +53,7 @@ func (inv *Inventory) History(ctx context.Context, node, instance string, from, 
 		}
 		m.Roles = append(m.Roles, t)
 	}
+
 	for _, f := range h.GetFindings() {
 		found := report.Finding{Severity: kube.Clip(f.GetSeverity()), Title: f.GetTitle(), Evidence: f.GetEvidence(), Next: f.GetNext()}
 		m.Findings = append(m.Findings, report.Diagnosed{Finding: found, Since: f.GetSince().AsTime()})
@@ -60,7 +64,8 @@ func (inv *Inventory) History(ctx context.Context, node, instance string, from, 
 func (inv *Inventory) history(ctx context.Context, node, instance string, from, to time.Time) (*agentpb.HistoryReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
-	return inv.agents.History(ctx, node, &agentpb.HistoryRequest{Instance: instance, Since: timestamppb.New(from), Until: timestamppb.New(to)})
+	return inv.agents.History(ctx, node,
+		&agentpb.HistoryRequest{Instance: instance, Since: timestamppb.New(from), Until: timestamppb.New(to)})
 }
 
 // WatchPromotion has a member's agent time a promotion that happens within d. After a failure, reports are only

@@ -127,11 +127,13 @@ func NewMember(p *v1alpha1.DatabasePolicy, pod *corev1.Pod) Member {
 	if forGateways(p) {
 		m = Member{Pod: pod, Cluster: p.Name} // a gateway has no role and no vote in its operator's cluster
 	}
+
 	if p.Spec.ClusterLabel != "" {
 		m.Cluster = pod.Labels[p.Spec.ClusterLabel]
 	} else if p.Spec.ShardLabel != "" {
 		m.Cluster = qualified(p.Name+"-", pod.Labels[p.Spec.ShardLabel])
 	}
+
 	m.Database = databaseOf(p, &op, pod)
 	m.Shard, m.shardSource = m.initialShard(p, &op)
 	return m
@@ -262,10 +264,12 @@ func ValidatePolicy(p *v1alpha1.DatabasePolicy, all []v1alpha1.DatabasePolicy, o
 			}
 		}
 	}
+
 	for _, m := range own {
 		for i := range all {
 			if other := &all[i]; other.Name != p.Name && Matches(other, m.Pod) {
-				return kube.Reject("Conflict", "pod %q also matches policy %q, so neither policy applies to it: make their selectors distinct", m.Pod.Name, other.Name)
+				return kube.Reject("Conflict",
+					"pod %q also matches policy %q, so neither policy applies to it: make their selectors distinct", m.Pod.Name, other.Name)
 			}
 		}
 	}
@@ -283,6 +287,7 @@ func PolicyOf(all []v1alpha1.DatabasePolicy, pod *corev1.Pod) *v1alpha1.Database
 			one = &all[i]
 		}
 	}
+
 	if one == nil || ValidatePolicy(one, nil, nil) != nil {
 		return nil
 	}
@@ -290,7 +295,9 @@ func PolicyOf(all []v1alpha1.DatabasePolicy, pod *corev1.Pod) *v1alpha1.Database
 }
 
 // AcceptedPolicy returns a valid policy and its members, including their probe results.
-func (inv *Inventory) AcceptedPolicy(ctx context.Context, namespace, name string) (*v1alpha1.DatabasePolicy, []Member, *kube.Rejection, error) {
+func (inv *Inventory) AcceptedPolicy(
+	ctx context.Context, namespace, name string,
+) (*v1alpha1.DatabasePolicy, []Member, *kube.Rejection, error) {
 	var p v1alpha1.DatabasePolicy
 	err := inv.kube.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, &p)
 	if apierrors.IsNotFound(err) {
@@ -328,10 +335,12 @@ func (inv *Inventory) InstanceOf(p *v1alpha1.DatabasePolicy, m Member) (Instance
 	if pod.Status.Phase != corev1.PodRunning {
 		return Instance{}, kube.Reject("PodNotRunning", "pod %q is %s, not Running", pod.Name, pod.Status.Phase)
 	}
+
 	s, err := inv.agents.Status(pod.Spec.NodeName)
 	if err != nil {
 		return Instance{}, AgentRejection(pod.Name, err)
 	}
+
 	policy := p.Namespace + "/" + p.Name
 	var found []*agentpb.Instance
 	for _, in := range s.Reply.GetInstances() {
@@ -339,13 +348,17 @@ func (inv *Inventory) InstanceOf(p *v1alpha1.DatabasePolicy, m Member) (Instance
 			found = append(found, in)
 		}
 	}
+
 	switch len(found) {
 	case 1:
 		return Instance{found[0], s}, nil
 	case 0:
-		return Instance{}, kube.RejectTransient("Unresolved", "the agent on node %q has not found an instance in pod %q%s", pod.Spec.NodeName, pod.Name, unresolved(s.Reply, pod))
+		return Instance{}, kube.RejectTransient("Unresolved", "the agent on node %q has not found an instance in pod %q%s",
+			pod.Spec.NodeName, pod.Name, unresolved(s.Reply, pod))
 	}
-	return Instance{}, kube.Reject("Unresolved", "the agent on node %q found %d instances in pod %q: set spec.container in the policy", pod.Spec.NodeName, len(found), pod.Name)
+
+	return Instance{}, kube.Reject("Unresolved", "the agent on node %q found %d instances in pod %q: set spec.container in the policy",
+		pod.Spec.NodeName, len(found), pod.Name)
 }
 
 // unresolved returns an agent's explanation for a pod in which it found no instance.

@@ -26,6 +26,7 @@ func PoolIsolation(pool *v1alpha1.NodePool) *agentpb.IsolationRules {
 	if pool == nil || pool.Spec.Isolation == nil {
 		return nil
 	}
+
 	in := pool.Spec.Isolation
 	out := &agentpb.IsolationRules{
 		NodePool: pool.Name, Throttle: in.NoisyNeighbors == v1alpha1.NeighborsThrottle,
@@ -35,7 +36,8 @@ func PoolIsolation(pool *v1alpha1.NodePool) *agentpb.IsolationRules {
 		out.Protect = append(out.Protect, string(p))
 	}
 	if in.Disk != nil {
-		out.DiskIops, out.DiskBandwidth = int64(in.Disk.IOPS), bytesPerSecond(in.Disk.Bandwidth)
+		out.DiskIops = int64(in.Disk.IOPS)
+		out.DiskBandwidth = bytesPerSecond(in.Disk.Bandwidth)
 	}
 	return out
 }

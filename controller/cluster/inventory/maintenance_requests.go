@@ -24,7 +24,8 @@ func (inv *Inventory) OperatorWork(ctx context.Context, members []Member, now ti
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	return operated.Search{Live: inv.kube.Live, Versions: inv.kube.RESTMapping, Now: now, DuringFault: duringFault}.Work(ctx, PodsOf(members))
+	return operated.Search{Live: inv.kube.Live, Versions: inv.kube.RESTMapping, Now: now, DuringFault: duringFault}.Work(ctx,
+		PodsOf(members))
 }
 
 // ReportedBackups describes the backups that the members' agents find when they ask their servers. A member that does

@@ -51,7 +51,8 @@ func (inv *Inventory) NodesOf(ctx context.Context, members []Member) (map[string
 			names = append(names, name)
 		}
 	}
-	states, errs := make([]NodeState, len(names)), make([]error, len(names))
+	states := make([]NodeState, len(names))
+	errs := make([]error, len(names))
 	kube.Parallelize(len(names), func(i int) {
 		var err error
 
@@ -68,25 +69,30 @@ func (inv *Inventory) NodesOf(ctx context.Context, members []Member) (map[string
 }
 
 func (nr *nodeReader) read(ctx context.Context, name string) (NodeState, error) {
-	key, cached := types.NamespacedName{Name: name}, kube.NodeMetadata()
+	key := types.NamespacedName{Name: name}
+	cached := kube.NodeMetadata()
 	if err := nr.kube.Get(ctx, key, cached); err != nil {
 		return NodeState{}, err
 	}
 	if s, ok := nr.known.Load(name); ok && s.(NodeState).version == cached.ResourceVersion {
 		return s.(NodeState), nil
 	}
+
 	var node corev1.Node
 	if err := nr.kube.Live.Get(ctx, key, &node); err != nil {
 		return NodeState{}, err
 	}
+
 	s := NodeState{version: node.ResourceVersion}
 	s.Draining = node.Spec.Unschedulable ||
 		slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return slices.Contains(drainTaints, t.Key) })
 	for _, c := range node.Status.Conditions {
 		if c.Type == corev1.NodeReady {
-			s.NotReady, s.Since = c.Status != corev1.ConditionTrue, c.LastTransitionTime.Time
+			s.NotReady = c.Status != corev1.ConditionTrue
+			s.Since = c.LastTransitionTime.Time
 		}
 	}
+
 	nr.known.Store(name, s)
 	return s, nil
 }

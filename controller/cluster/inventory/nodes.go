@@ -91,7 +91,8 @@ func AgentCause(err error) string {
 
 // CheckClock rejects a pod whose node's clock differs too much from the controller's.
 func CheckClock(pod *corev1.Pod, ahead time.Duration) *kube.Rejection {
-	way, advice := "ahead of", "synchronize the clocks"
+	way := "ahead of"
+	advice := "synchronize the clocks"
 	if ahead < 0 {
 		way = "behind"
 		advice += "; if they agree, the agent's status is delayed, so check the load on the node and the controller"
@@ -99,6 +100,7 @@ func CheckClock(pod *corev1.Pod, ahead time.Duration) *kube.Rejection {
 	if ahead.Abs() <= lifecycle.MaxClockSkew {
 		return nil
 	}
+
 	// The rejection is transient, because a delayed status looks like clock skew until the next status
 	// arrives.
 	return kube.RejectTransient("ClockWrong", "the clock of node %q, where pod %q runs, is %v %s the controller's clock: %s",
@@ -134,6 +136,7 @@ func (inv *Inventory) PoolsOf(ctx context.Context, node string) ([]*v1alpha1.Nod
 	if len(pools.Items) == 0 {
 		return nil, nil
 	}
+
 	n := kube.NodeMetadata()
 	if err := inv.kube.Get(ctx, types.NamespacedName{Name: node}, n); apierrors.IsNotFound(err) {
 		return nil, nil
@@ -160,12 +163,16 @@ func PoolThresholds(p *v1alpha1.NodePool) *agentpb.Lines {
 		return []float64{float64(l.Blue) / 100, float64(l.Yellow) / 100, float64(l.Red) / 100}
 	}
 	out := &agentpb.Lines{
-		NodePool: p.Name, Class: strings.ToLower(string(cmp.Or(p.Spec.Density, v1alpha1.Standard))), Cpu: shares(p.Spec.CPU), Memory: shares(p.Spec.Memory),
+		NodePool:  p.Name,
+		Class:     strings.ToLower(string(cmp.Or(p.Spec.Density, v1alpha1.Standard))),
+		Cpu:       shares(p.Spec.CPU),
+		Memory:    shares(p.Spec.Memory),
 		Rebalance: p.Spec.Rebalance == v1alpha1.RebalanceQuietHours,
 	}
 	if p.Spec.Density == v1alpha1.ReplicaHeavy {
 		out.Class = "replica-heavy"
 	}
+
 	if c := p.Spec.CPUOvercommitPercent; c != nil {
 		out.CpuOvercommit = float64(*c) / 100
 	}

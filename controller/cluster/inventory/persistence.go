@@ -23,7 +23,9 @@ func (inv *Inventory) PersistenceDoubt(ctx context.Context, node, instance strin
 
 // CrashLoss asks what a server would lose in a crash, apart from what its policy exempts. withNode is true if its node
 // ends too.
-func (inv *Inventory) CrashLoss(ctx context.Context, p *v1alpha1.DatabasePolicy, node, instance string, withNode bool) (loss, doubt string) {
+func (inv *Inventory) CrashLoss(
+	ctx context.Context, p *v1alpha1.DatabasePolicy, node, instance string, withNode bool,
+) (loss, doubt string) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 

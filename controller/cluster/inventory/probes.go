@@ -24,26 +24,33 @@ func (inv *Inventory) AddProbeResults(p *v1alpha1.DatabasePolicy, all []Member) 
 		if m.State.Lost {
 			m.Unresponsive = m.State.Reason
 		}
+
 		s, err := inv.StatusOf(m.Pod.Spec.NodeName)
 		if err != nil {
 			continue
 		}
+
 		for _, in := range s.GetInstances() {
 			if in.GetPodUid() != string(m.Pod.UID) || in.GetPolicy() != p.Namespace+"/"+p.Name {
 				continue
 			}
+
 			m.configured = in.GetConfigured()
 			if p.Spec.Probe == nil {
 				continue
 			}
+
 			role, silent := probeResult(in.GetActive(), s.GetTime().AsTime())
-			m.ReportedRole, m.Unresponsive = role, cmp.Or(silent, m.Unresponsive)
+			m.ReportedRole = role
+			m.Unresponsive = cmp.Or(silent, m.Unresponsive)
 			m.MultiPrimary, m.Detached = galeraState(in.GetActive())
-			m.replication, m.ports = in.GetActive().GetReplication(), in.GetPorts()
+			m.replication = in.GetActive().GetReplication()
+			m.ports = in.GetPorts()
 			m.report = currentReport(p, in.GetActive(), s.GetTime().AsTime())
 		}
 		m.Role = cmp.Or(m.Role, m.ReportedRole)
 	}
+
 	FindShards(p, all)
 	judgeCopies(p, all)
 }
@@ -57,6 +64,7 @@ func probeResult(a *agentpb.Active, now time.Time) (role v1alpha1.Role, silent s
 	if !a.GetUp() {
 		silent = "no response"
 	}
+
 	for _, p := range a.GetProbes() {
 		switch {
 		case p.GetKind() == "write":
@@ -110,8 +118,10 @@ func DetectsRoles(p *v1alpha1.DatabasePolicy, all []Member) bool {
 func CheckRolesAgree(all, touched []Member) *kube.Rejection {
 	for _, m := range all {
 		concerned := slices.ContainsFunc(touched, m.MayShareShard)
-		if concerned && m.ReportedRole != "" && m.ReportedRole != m.Role && !m.MultiPrimary && !allPrimary(all, m.Cluster) && !leadsStandby(all, m) {
-			return kube.RejectTransient("RoleDisputed", "pod %q of database cluster %q is labeled as a %s, but its server reports that it is a %s, so the primary cannot be determined",
+		if concerned && m.ReportedRole != "" && m.ReportedRole != m.Role && !m.MultiPrimary && !allPrimary(all, m.Cluster) &&
+			!leadsStandby(all, m) {
+			return kube.RejectTransient("RoleDisputed",
+				"pod %q of database cluster %q is labeled as a %s, but its server reports that it is a %s, so the primary cannot be determined",
 				m.Pod.Name, m.Cluster, m.Role, m.ReportedRole)
 		}
 	}

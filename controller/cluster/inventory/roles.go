@@ -56,9 +56,11 @@ func labeledRole(s v1alpha1.RoleSource, pod *corev1.Pod) v1alpha1.Role {
 	if s.Label == "" {
 		return ""
 	}
+
 	value := pod.Labels[s.Label]
 	folded := func(v string) bool { return strings.EqualFold(v, value) }
-	primary, replica := slices.ContainsFunc(s.PrimaryValues, folded), slices.ContainsFunc(s.ReplicaValues, folded)
+	primary := slices.ContainsFunc(s.PrimaryValues, folded)
+	replica := slices.ContainsFunc(s.ReplicaValues, folded)
 	switch {
 	case primary && !replica, slices.Contains(s.PrimaryValues, value):
 		return v1alpha1.Primary
@@ -119,10 +121,12 @@ func NoPrimary(p *v1alpha1.DatabasePolicy, m Member) string {
 	if static := staticLabel(p, m.Pod); static != "" {
 		why = append(why, static)
 	}
+
 	s := roleSource(p, &op)
 	if s.Label != "" {
 		why = append(why, fmt.Sprintf("no pod has label %q with one of the values %q", s.Label, s.PrimaryValues))
 	}
+
 	switch {
 	case p.Spec.Probe != nil:
 		why = append(why, "no server reports that it is the primary: check the probe and the database")
@@ -203,6 +207,7 @@ func primaryUnprotected(p *v1alpha1.DatabasePolicy, z *v1alpha1.InstanceResize, 
 	if z.Status.Approval != v1alpha1.ApprovalPrimary {
 		return nil
 	}
+
 	led := withPrimary(all)
 	for _, m := range targets {
 		labeled := p.Spec.Role != nil || m.Role != ""
@@ -241,10 +246,13 @@ func PrimaryCondition(p *v1alpha1.DatabasePolicy, all []Member) *metav1.Conditio
 	if forGateways(p) {
 		return nil
 	}
-	led, size := withPrimary(all), map[replicaSet]int{}
+
+	led := withPrimary(all)
+	size := map[replicaSet]int{}
 	for _, m := range all {
 		size[m.replicaSet()]++
 	}
+
 	for _, m := range all {
 		if set := m.replicaSet(); !led[set] && (p.Spec.Role != nil || size[set] > 1 && hasPrimary(p, m.Pod)) {
 			return new(kube.Condition(v1alpha1.PolicyPrimaryKnown, metav1.ConditionFalse, p.Generation, "NoPrimary", NoPrimary(p, m)))
@@ -253,10 +261,13 @@ func PrimaryCondition(p *v1alpha1.DatabasePolicy, all []Member) *metav1.Conditio
 	if len(led) == 0 {
 		return nil
 	}
-	reason, message := "PrimaryKnown", "every database cluster has a primary"
+
+	reason := "PrimaryKnown"
+	message := "every database cluster has a primary"
 	for _, m := range all {
 		if static := staticLabel(p, m.Pod); static != "" {
-			reason, message = ReasonStaticLabel, static
+			reason = ReasonStaticLabel
+			message = static
 			break
 		}
 	}

@@ -55,28 +55,36 @@ func (inv *Inventory) Servers(ctx context.Context, namespace string) ([]Server, 
 	if err != nil {
 		return nil, nil, err
 	}
+
 	var pods corev1.PodList
 	if err := inv.kube.List(ctx, &pods, client.InNamespace(namespace)); err != nil {
 		return nil, nil, fmt.Errorf("list pods of namespace %q: %w", namespace, err)
 	}
+
 	members := inv.membersByPod(policies, pods.Items)
 	var all []Server
 	for i := range pods.Items {
 		s := Server{Pod: &pods.Items[i], Name: pods.Items[i].Name}
 		m := members[s.Pod.Name]
-		s.Database, s.Shard, s.Upstream = m.Database, m.Shard, m.Upstream
+		s.Database = m.Database
+		s.Shard = m.Shard
+		s.Upstream = m.Upstream
 		if p := m.policy; p != nil {
-			s.Policy, s.Cluster = p.Name, m.Cluster
+			s.Policy = p.Name
+			s.Cluster = m.Cluster
 			s.Container = cmp.Or(ServerContainer(p, s.Pod), &corev1.Container{Name: p.Spec.Container}).Name
 		}
+
 		if link := GatewayLinkOf(m.policy, s.Pod); link.Engine != "" {
 			s.link = &link
 		}
+
 		s.State = inv.StateOf(s.Pod)
 		found, err := inv.InstancesIn(s.Pod)
 		if (err != nil || len(found) == 0) && s.Policy != "" {
 			all = append(all, s)
 		}
+
 		for _, s.Instance = range found {
 			if len(found) > 1 {
 				s.Name = s.Pod.Name + "/" + s.Instance.GetContainer()
@@ -85,6 +93,7 @@ func (inv *Inventory) Servers(ctx context.Context, namespace string) ([]Server, 
 			all = append(all, s)
 		}
 	}
+
 	linkGateways(all)
 	slices.SortFunc(all, func(a, b Server) int { return cmp.Compare(a.Name, b.Name) })
 	return all, pods.Items, nil
@@ -97,7 +106,8 @@ type declaredMember struct {
 }
 
 func (inv *Inventory) membersByPod(policies []v1alpha1.DatabasePolicy, pods []corev1.Pod) map[string]declaredMember {
-	byPod, byPolicy := map[string]declaredMember{}, map[*v1alpha1.DatabasePolicy][]Member{}
+	byPod := map[string]declaredMember{}
+	byPolicy := map[*v1alpha1.DatabasePolicy][]Member{}
 	for i := range pods {
 		pod := &pods[i]
 		if p := PolicyOf(policies, pod); p != nil {
@@ -107,6 +117,7 @@ func (inv *Inventory) membersByPod(policies []v1alpha1.DatabasePolicy, pods []co
 			byPod[pod.Name] = declaredMember{Member: Member{Database: op.Database(pod.Labels), Shard: pod.Labels[op.ShardLabel]}}
 		}
 	}
+
 	for p, members := range byPolicy {
 		inv.AddProbeResults(p, members)
 		for _, m := range members {

@@ -57,7 +57,8 @@ func qualified(prefix, name string) string {
 
 // initialShard returns what is known about a member's shard without looking at the other members.
 func (m *Member) initialShard(p *v1alpha1.DatabasePolicy, op *operators.Operator) (string, shardSource) {
-	labels, sharded := m.Pod.Labels, op.Topology == operators.Sharded
+	labels := m.Pod.Labels
+	sharded := op.Topology == operators.Sharded
 	switch remembered := p.Status.Shards[m.Pod.Name]; {
 	case forGateways(p), m.Cluster == "":
 		return "", shardFixed
@@ -87,6 +88,7 @@ func FindShards(p *v1alpha1.DatabasePolicy, all []Member) {
 	for i := range all {
 		clusters[all[i].Cluster] = append(clusters[all[i].Cluster], &all[i])
 	}
+
 	for _, cluster := range clusters {
 		resolveUpstreams(cluster)
 		separateNamesakes(cluster)
@@ -104,13 +106,15 @@ func (m Member) hasLabeledShard() bool {
 
 // separateNamesakes tells apart shards that have the same name in different clusters of an operator.
 func separateNamesakes(cluster []*Member) {
-	first, ambiguous := map[string]string{}, false
+	first := map[string]string{}
+	ambiguous := false
 	for _, m := range cluster {
 		if m.shardSource == shardByOperator {
 			first[m.Shard] = cmp.Or(first[m.Shard], m.OperatorCluster)
 			ambiguous = ambiguous || first[m.Shard] != m.OperatorCluster
 		}
 	}
+
 	for _, m := range cluster {
 		if ambiguous && m.shardSource == shardByOperator {
 			m.Shard = strings.TrimSuffix(m.OperatorCluster, "/"+m.Shard) + "/" + m.Shard
@@ -120,7 +124,9 @@ func separateNamesakes(cluster []*Member) {
 
 // assumeOneShard names the shard after the cluster, unless anything suggests that there are several.
 func assumeOneShard(p *v1alpha1.DatabasePolicy, cluster []*Member) {
-	probed, primaries, allRoles := map[string]bool{}, map[string]bool{}, true
+	probed := map[string]bool{}
+	primaries := map[string]bool{}
+	allRoles := true
 	for _, m := range cluster {
 		if m.shardSource == shardProbed {
 			probed[m.Shard] = true
@@ -132,10 +138,12 @@ func assumeOneShard(p *v1alpha1.DatabasePolicy, cluster []*Member) {
 		}
 		allRoles = allRoles && m.Role != ""
 	}
+
 	complete := allRoles && len(primaries) == 1
 	if len(probed) > 1 || len(primaries) > 1 || !complete && operators.Of(cluster[0].Pod).Topology == operators.Sharded {
 		return
 	}
+
 	for _, m := range cluster {
 		if complete && m.replication != nil {
 			m.shardSource = shardProbed // it may reach the only primary through a Service
@@ -148,13 +156,17 @@ func assumeOneShard(p *v1alpha1.DatabasePolicy, cluster []*Member) {
 
 // RememberedShards returns status.shards for a policy whose members have their probe results.
 func RememberedShards(p *v1alpha1.DatabasePolicy, all []Member) map[string]string {
-	shards, exists, absent := map[string]string{}, map[string]bool{}, maps.Clone(p.Status.Shards)
+	shards := map[string]string{}
+	exists := map[string]bool{}
+	absent := maps.Clone(p.Status.Shards)
 	for _, m := range all {
 		delete(absent, m.Pod.Name)
 		if m.shardSource == shardProbed && len(shards) < maxRememberedShards {
-			shards[m.Pod.Name], exists[m.Shard] = m.Shard, true
+			shards[m.Pod.Name] = m.Shard
+			exists[m.Shard] = true
 		}
 	}
+
 	// A StatefulSet recreates a pod under its name. The names of other pods must not accumulate.
 	maps.DeleteFunc(absent, func(_, shard string) bool { return !exists[shard] })
 	if len(absent) <= min(len(shards), maxRememberedShards-len(shards)) {

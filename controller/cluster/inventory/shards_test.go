@@ -28,15 +28,20 @@ func probeShards(p *v1alpha1.DatabasePolicy, servers string) string {
 			continue
 		case '-':
 		case 'P':
-			m.Role, m.replication = v1alpha1.Primary, &agentpb.Replication{}
+			m.Role = v1alpha1.Primary
+			m.replication = &agentpb.Replication{}
 		case '@':
-			m.Role, m.replication = v1alpha1.Primary, &agentpb.Replication{Group: says}
+			m.Role = v1alpha1.Primary
+			m.replication = &agentpb.Replication{Group: says}
 		default:
-			m.Role, m.replication = v1alpha1.Replica, &agentpb.Replication{Upstream: says + ":5432"}
+			m.Role = v1alpha1.Replica
+			m.replication = &agentpb.Replication{Upstream: says + ":5432"}
 		}
+
 		m.ReportedRole = m.Role
 		all = append(all, m)
 	}
+
 	FindShards(p, all)
 	p.Status.Shards = RememberedShards(p, all)
 	return shardsOf(all)
@@ -51,7 +56,10 @@ func shardsOf(all []Member) string {
 }
 
 func TestShardsFromProbes(t *testing.T) {
-	const healthy, two = "P P 10.0.0.0 pg-1.pg.db.svc", "pg-0 pg-1 pg-0 pg-1"
+	const (
+		healthy = "P P 10.0.0.0 pg-1.pg.db.svc"
+		two     = "pg-0 pg-1 pg-0 pg-1"
+	)
 	for name, rounds := range map[string][][2]string{
 		"a failover":        {{healthy, two}, {"- P pg-0 pg-1", two}, {"- P P pg-1", two}, {"P P P pg-1", two}, {"pg-2 P P pg-1", two}},
 		"all nodes lost":    {{healthy, two}, {"- - - -", two}},
@@ -70,7 +78,9 @@ func TestShardsFromProbes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := fixture.Policy()
-			p.Spec.ClusterLabel, p.Spec.Role, p.Spec.Probe = "", nil, &v1alpha1.ActiveProbe{}
+			p.Spec.ClusterLabel = ""
+			p.Spec.Role = nil
+			p.Spec.Probe = &v1alpha1.ActiveProbe{}
 			for _, round := range rounds {
 				require.Equal(t, round[1], probeShards(p, round[0]), round[0])
 				require.Equal(t, round[1], probeShards(p, round[0]), "the result is stable")
@@ -120,6 +130,7 @@ func TestShardsFromLabels(t *testing.T) {
 			pod.Labels = parsed
 			all = append(all, NewMember(p, pod))
 		}
+
 		FindShards(p, all)
 		got := []string{DatabaseOf(p, all[0].Pod), all[0].Cluster, shardsOf(all)}
 		require.Equal(t, []string{c.database, c.cluster, c.shards}, got, c.pods)
@@ -129,8 +140,12 @@ func TestShardsFromLabels(t *testing.T) {
 
 func TestAnotherShardsPrimaryVerifiesNoReplica(t *testing.T) {
 	for shard, want := range map[string]bool{"a": false, "b": true} {
-		p, primary, replica := fixture.Policy(), fixture.Pod(0), fixture.Pod(1)
-		p.Spec.ShardLabel, primary.Labels["shard"], replica.Labels["shard"] = "shard", "a", shard
+		p := fixture.Policy()
+		primary := fixture.Pod(0)
+		replica := fixture.Pod(1)
+		p.Spec.ShardLabel = "shard"
+		primary.Labels["shard"] = "a"
+		replica.Labels["shard"] = shard
 		all := []Member{NewMember(p, primary), NewMember(p, replica)}
 		_, unverified := UnverifiedReplica(all, all[1:])
 		require.Equal(t, want, unverified)

@@ -40,10 +40,12 @@ func (inv *Inventory) inSite(
 		if m.Pod.Spec.NodeName == "" || !InTarget(m, t.Cluster, "", nil) {
 			continue
 		}
+
 		node := kube.NodeMetadata()
 		if err := inv.kube.Get(ctx, types.NamespacedName{Name: m.Pod.Spec.NodeName}, node); client.IgnoreNotFound(err) != nil {
 			return nil, nil, fmt.Errorf("read node %q: %w", m.Pod.Spec.NodeName, err)
 		}
+
 		switch value := node.Labels[t.Site.Key()]; value {
 		case "":
 			return nil, kube.Reject("SiteUnknown", "node %q of pod %q has no label %q, so its site is unknown: "+
@@ -54,12 +56,14 @@ func (inv *Inventory) inSite(
 			others = append(others, value)
 		}
 	}
+
 	if len(inside) > 0 {
 		return inside, nil, nil
 	}
 	if len(others) == 0 {
 		return nil, NoMatch(p, own, ""), nil
 	}
+
 	slices.Sort(others)
 	return nil, kube.Reject("NoMatch", "no instance of policy %q runs in site %s: choose one of %s",
 		p.Name, t.Site, strings.Join(kube.ClipList(slices.Compact(others), 8), ", ")), nil

@@ -61,6 +61,7 @@ func (inv *Inventory) ReportedState(pod *corev1.Pod) State {
 	if pod.Spec.NodeName == "" {
 		return State{Is: v1alpha1.MemberUnknown, Reason: fmt.Sprintf("pod %q is not scheduled yet", pod.Name)}
 	}
+
 	found, err := inv.InstancesIn(pod)
 	s := State{Is: v1alpha1.MemberUnknown, AgentErr: err}
 	switch {

@@ -45,21 +45,28 @@ func WithMissing(p *v1alpha1.DatabasePolicy, all []Member) []Member {
 	if state.Engine(p.Spec.Engine).Traits().Stateless {
 		return all
 	}
+
 	all = slices.Clone(all)
-	absent, operatorClusters := storedMembers(p), map[shardKey]string{}
+	absent := storedMembers(p)
+	operatorClusters := map[shardKey]string{}
 	for i := range all {
 		m := &all[i]
 		if x, ok := absent[m.Pod.Name]; ok && m.Copy == "" && m.Cluster == x.key.cluster {
-			m.Shard, m.Votes = x.key.shard, x.Votes
+			m.Shard = x.key.shard
+			m.Votes = x.Votes
 		}
 		delete(absent, m.Pod.Name)
 		operatorClusters[shardKey{m.Cluster, m.Shard}] = m.OperatorCluster
 		operatorClusters[shardKey{cluster: m.Cluster}] = m.OperatorCluster
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(absent)) {
 		if x := absent[name]; x.Copy != v1alpha1.CopyRemoved {
 			m := standIn(p.Namespace, name, x.Node)
-			m.Cluster, m.Shard, m.Votes, m.Copy = x.key.cluster, x.key.shard, x.Votes, v1alpha1.CopyMissing
+			m.Cluster = x.key.cluster
+			m.Shard = x.key.shard
+			m.Votes = x.Votes
+			m.Copy = v1alpha1.CopyMissing
 			m.OperatorCluster = cmp.Or(operatorClusters[x.key], operatorClusters[shardKey{cluster: m.Cluster}])
 			all = append(all, m)
 		}
@@ -80,8 +87,12 @@ func standIn(namespace, name, node string) Member {
 func (inv *Inventory) ShardStates(
 	ctx context.Context, p *v1alpha1.DatabasePolicy, all []Member, at time.Time,
 ) []v1alpha1.ShardStatus {
-	now, absent, present := metav1.NewTime(at).Rfc3339Copy(), storedMembers(p), byShardKey(all)
-	rows, newcomers, renamed := map[shardKey][]v1alpha1.ShardMember{}, map[shardKey][]int{}, map[shardKey]shardKey{}
+	now := metav1.NewTime(at).Rfc3339Copy()
+	absent := storedMembers(p)
+	present := byShardKey(all)
+	rows := map[shardKey][]v1alpha1.ShardMember{}
+	newcomers := map[shardKey][]int{}
+	renamed := map[shardKey]shardKey{}
 	for i := range all {
 		m := &all[i]
 		key := shardKey{m.Cluster, m.Shard}
@@ -95,29 +106,39 @@ func (inv *Inventory) ShardStates(
 		}
 		rows[key] = append(rows[key], m.stored(was.ShardMember, now))
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(absent)) {
-		x, key := absent[name].ShardMember, cmp.Or(renamed[absent[name].key], absent[name].key)
+		x := absent[name].ShardMember
+		key := cmp.Or(renamed[absent[name].key], absent[name].key)
 		if x.Copy != v1alpha1.CopyRemoved {
 			setCopy(&x, v1alpha1.CopyMissing, now)
 			expected, certain := inv.expects(ctx, p, x, key, all, at)
 			if heirs := newcomers[key]; len(heirs) > 0 && !(expected && certain) {
-				expected, newcomers[key], rows[key][heirs[0]].ReplacedAt = false, heirs[1:], &now
+				expected = false
+				newcomers[key] = heirs[1:]
+				rows[key][heirs[0]].ReplacedAt = &now
 			} else if was := absent[name]; was.Copy == v1alpha1.CopyUnavailable && !(expected && certain) {
 				// The replacement can start while the failed pod still exists.
-				if i := slices.IndexFunc(present[key], func(m *Member) bool { return m.Pod.CreationTimestamp.After(was.Since.Time) }); i >= 0 {
+				if i := slices.IndexFunc(present[key], func(m *Member) bool {
+					return m.Pod.CreationTimestamp.After(was.Since.Time)
+				}); i >= 0 {
 					rows[key][i].ReplacedAt = &now
 				}
 			}
+
 			if !expected {
-				x.Copy, x.Votes = v1alpha1.CopyRemoved, nil // since remains when it was last seen
+				x.Copy = v1alpha1.CopyRemoved
+				x.Votes = nil // since remains when it was last seen
 			}
 		}
 		rows[key] = append(rows[key], x)
 	}
+
 	before := map[shardKey]v1alpha1.ShardStatus{}
 	for _, s := range p.Status.ShardStates {
 		before[shardKey{s.Cluster, s.Name}] = s
 	}
+
 	maintenance := inv.searchMaintenance(all, at)
 	maintenance.onlyMixed = true
 	var shards []v1alpha1.ShardStatus
@@ -145,17 +166,23 @@ func (m *Member) stored(x v1alpha1.ShardMember, now metav1.Time) v1alpha1.ShardM
 		}
 		x.Node = node
 	}
-	x.Pod, x.StatefulSet, x.Reported, x.Votes = m.Pod.Name, "", m.reported, m.Votes
+
+	x.Pod = m.Pod.Name
+	x.StatefulSet = ""
+	x.Reported = m.reported
+	x.Votes = m.Votes
 	if owner := metav1.GetControllerOfNoCopy(m.Pod); owner != nil && owner.APIVersion == "apps/v1" && owner.Kind == "StatefulSet" {
 		x.StatefulSet = owner.Name
 	}
+
 	setCopy(&x, m.Copy, now)
 	return x
 }
 
 func setCopy(x *v1alpha1.ShardMember, is v1alpha1.CopyState, now metav1.Time) {
 	if x.Copy != is {
-		x.Copy, x.Since = is, now
+		x.Copy = is
+		x.Since = now
 	}
 }
 
@@ -179,6 +206,7 @@ func withoutExpired(members []v1alpha1.ShardMember, now time.Time) []v1alpha1.Sh
 		x.EarlierNodes = slices.DeleteFunc(slices.Clone(x.EarlierNodes), expired)
 		kept = append(kept, x)
 	}
+
 	slices.SortFunc(kept, func(a, b v1alpha1.ShardMember) int { return cmp.Compare(a.Pod, b.Pod) })
 	return kept
 }
@@ -189,7 +217,11 @@ func summarize(p *v1alpha1.DatabasePolicy, s *v1alpha1.ShardStatus, was v1alpha1
 	if s.Name != "" {
 		primaries = primariesOf(present)
 	}
-	s.Primary, s.Since, s.Database, s.Failover = was.Primary, was.Since, was.Database, was.Failover
+
+	s.Primary = was.Primary
+	s.Since = was.Since
+	s.Database = was.Database
+	s.Failover = was.Failover
 	s.Commits = storedCommits(present, primaries)
 	if len(present) > 0 {
 		s.Database = present[0].Database
@@ -200,6 +232,7 @@ func summarize(p *v1alpha1.DatabasePolicy, s *v1alpha1.ShardStatus, was v1alpha1
 			s.Failover = &v1alpha1.ShardFailover{From: was.Primary, Time: now}
 		}
 	}
+
 	for _, m := range primaries {
 		if m.report != nil && m.report.ReadOnly != nil && (s.AcceptsWrites == nil || !*s.AcceptsWrites) {
 			s.AcceptsWrites = new(!m.report.GetReadOnly())
@@ -211,6 +244,7 @@ func summarize(p *v1alpha1.DatabasePolicy, s *v1alpha1.ShardStatus, was v1alpha1
 	if s.State == v1alpha1.ShardNoPrimary || s.State == v1alpha1.ShardNoMembers || s.State == v1alpha1.ShardStandby {
 		s.AcceptsWrites = new(false)
 	}
+
 	if s.State != was.State || was.Since.IsZero() {
 		s.Since = now
 	}
@@ -292,12 +326,14 @@ func withinLimit(shards []v1alpha1.ShardStatus) []v1alpha1.ShardStatus {
 	if total <= v1alpha1.MaxShardMembers {
 		return shards
 	}
+
 	var kept []v1alpha1.ShardStatus
 	free := v1alpha1.MaxShardMembers
 	for _, s := range shards {
 		s.Members = slices.DeleteFunc(s.Members, isRemoved)
 		if len(s.Members) > 0 && len(s.Members) <= free {
-			kept, free = append(kept, s), free-len(s.Members)
+			kept = append(kept, s)
+			free = free - len(s.Members)
 		}
 	}
 	return kept

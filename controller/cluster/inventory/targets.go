@@ -56,10 +56,12 @@ func SelectTargets(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy, own 
 		return nil, kube.Reject("NoMatch", "the target requests %d instances, but only %d match", n, len(fit))
 	}
 	if n > v1alpha1.MaxTargets {
-		return nil, kube.Reject("InvalidCount", "the target requests %d instances, but an experiment supports at most %d", n, v1alpha1.MaxTargets)
+		return nil, kube.Reject("InvalidCount", "the target requests %d instances, but an experiment supports at most %d", n,
+			v1alpha1.MaxTargets)
 	}
 	slices.SortFunc(fit, func(a, b Member) int {
-		return cmp.Or(cmp.Compare(Rank(SelectionSeed(e), a.Pod.UID), Rank(SelectionSeed(e), b.Pod.UID)), cmp.Compare(a.Pod.Name, b.Pod.Name))
+		return cmp.Or(cmp.Compare(Rank(SelectionSeed(e), a.Pod.UID), Rank(SelectionSeed(e), b.Pod.UID)),
+			cmp.Compare(a.Pod.Name, b.Pod.Name))
 	})
 	fit = fit[:n]
 	slices.SortFunc(fit, func(a, b Member) int { return cmp.Compare(a.Pod.Name, b.Pod.Name) })
@@ -68,7 +70,8 @@ func SelectTargets(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy, own 
 
 // InTarget reports whether a member matches a target's cluster, role and pod names. Empty criteria match all.
 func InTarget(m Member, cluster string, role v1alpha1.Role, pods []string) bool {
-	return (cluster == "" || m.Cluster == cluster) && (role == "" || m.Role == role) && (len(pods) == 0 || slices.Contains(pods, m.Pod.Name))
+	return (cluster == "" || m.Cluster == cluster) && (role == "" || m.Role == role) &&
+		(len(pods) == 0 || slices.Contains(pods, m.Pod.Name))
 }
 
 // NoMatch rejects a target that matches no instance. The rejection is transient if a probe may still report a role.
@@ -84,6 +87,7 @@ func NoMatch(p *v1alpha1.DatabasePolicy, own []Member, role v1alpha1.Role) *kube
 		no.Message += fmt.Sprintf(", and the role of %d is unknown", n)
 		no.Transient = p.Spec.Probe != nil
 	}
+
 	if role == v1alpha1.Primary && len(own) > 0 && len(withPrimary(own)) == 0 {
 		no.Message += "; " + NoPrimary(p, own[0])
 	}
@@ -99,7 +103,8 @@ func CheckNamedPods(names []string, fit []Member, p *v1alpha1.DatabasePolicy) *k
 		}
 	}
 	if len(missing) > 0 {
-		return kube.Reject(ReasonPodMissing, "the listed pods %s are not instances of policy %q, or do not match the rest of the target", strings.Join(missing, ", "), p.Name)
+		return kube.Reject(ReasonPodMissing, "the listed pods %s are not instances of policy %q, or do not match the rest of the target",
+			strings.Join(missing, ", "), p.Name)
 	}
 	return nil
 }

@@ -29,8 +29,10 @@ func ImpliedPolicy(pod *corev1.Pod) *v1alpha1.DatabasePolicy {
 	if t := engine.Traits(); !t.Coordinator && !t.Sharded || op.Cluster(pod.Labels) == "" {
 		return nil
 	}
+
 	p := &v1alpha1.DatabasePolicy{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: op.Cluster(pod.Labels)}}
-	p.Spec.Engine, p.Spec.Selector.MatchLabels = v1alpha1.Engine(engine), map[string]string{}
+	p.Spec.Engine = v1alpha1.Engine(engine)
+	p.Spec.Selector.MatchLabels = map[string]string{}
 	for _, key := range op.ClusterLabels {
 		if value, ok := pod.Labels[key]; ok {
 			p.Spec.Selector.MatchLabels[key] = value
@@ -46,22 +48,27 @@ func (inv *Inventory) Tier(ctx context.Context, namespace, database string, engi
 	if err != nil {
 		return nil, err
 	}
+
 	var pods corev1.PodList
 	if err := inv.kube.List(ctx, &pods, client.InNamespace(namespace)); err != nil {
 		return nil, fmt.Errorf("list pods of namespace %q: %w", namespace, err)
 	}
+
 	var all []Member
-	exists, clusters := map[string]bool{}, map[[2]string]bool{}
+	exists := map[string]bool{}
+	clusters := map[[2]string]bool{}
 	for i := range pods.Items {
 		pod := &pods.Items[i]
 		exists[pod.Name] = true
 		p := cmp.Or(PolicyOf(policies, pod), ImpliedPolicy(pod))
 		if p != nil && state.Engine(p.Spec.Engine) == engine && DatabaseOf(p, pod) == database {
 			m := NewMember(p, pod)
-			m.State, clusters[[2]string{p.Name, m.Cluster}] = inv.StateOf(pod), true
+			m.State = inv.StateOf(pod)
+			clusters[[2]string{p.Name, m.Cluster}] = true
 			all = append(all, m)
 		}
 	}
+
 	for i := range policies {
 		p := &policies[i]
 		if state.Engine(p.Spec.Engine) != engine {
@@ -73,6 +80,7 @@ func (inv *Inventory) Tier(ctx context.Context, namespace, database string, engi
 			}
 		}
 	}
+
 	slices.SortFunc(all, func(a, b Member) int { return cmp.Compare(a.Pod.Name, b.Pod.Name) })
 	return all, nil
 }
@@ -85,6 +93,7 @@ func (inv *Inventory) Stores(ctx context.Context, namespace, database string) (*
 		if err != nil {
 			return nil, err
 		}
+
 		// Each server has the same answer, and a second attempt would only add its timeout.
 		for _, m := range slices.DeleteFunc(tier, Member.Unavailable) {
 			found, _ := inv.InstancesIn(m.Pod)
@@ -94,10 +103,12 @@ func (inv *Inventory) Stores(ctx context.Context, namespace, database string) (*
 			if i < 0 {
 				continue
 			}
+
 			stores := inv.askStores(ctx, m.Pod.Spec.NodeName, found[i].GetId())
 			if stores.GetError() == "" {
 				return stores, nil
 			}
+
 			why = fmt.Sprintf("pod %q: %s", m.Pod.Name, kube.Clip(stores.GetError()))
 			break
 		}
@@ -124,13 +135,16 @@ func WithStores(all []Member, like Member, stores *agentpb.Stores) []Member {
 			m.Copy = v1alpha1.CopyCurrent
 		}
 	}
+
 	for _, s := range stores.GetUnhealthy() {
 		host, _, _ := net.SplitHostPort(s.GetAddress())
 		name := cmp.Or(shortHost(host, like.Pod.Namespace), "a store")
 		// Pods on the host's network can share an address, and then any of them may be the store.
 		matched := false
 		mark := func(m *Member) {
-			m.Copy, m.CopyNote, matched = v1alpha1.CopyRecovering, "is not up according to PD", true
+			m.Copy = v1alpha1.CopyRecovering
+			m.CopyNote = "is not up according to PD"
+			matched = true
 			if s.GetUp() {
 				m.CopyNote = "has pending or down peers according to PD"
 			}
@@ -140,9 +154,12 @@ func WithStores(all []Member, like Member, stores *agentpb.Stores) []Member {
 				mark(m)
 			}
 		}
+
 		if !matched {
 			m := standIn(like.Pod.Namespace, name, "")
-			m.Database, m.Cluster, m.OperatorCluster = like.Database, like.Cluster, like.OperatorCluster
+			m.Database = like.Database
+			m.Cluster = like.Cluster
+			m.OperatorCluster = like.OperatorCluster
 			mark(&m)
 			all = append(all, m)
 		}

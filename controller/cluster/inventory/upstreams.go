@@ -18,6 +18,7 @@ func resolveUpstreams(cluster []*Member) {
 	if !slices.ContainsFunc(cluster, func(m *Member) bool { return m.replication.GetUpstream() != "" }) {
 		return
 	}
+
 	hosts := indexHosts(cluster)
 	for _, m := range cluster {
 		host, port, err := net.SplitHostPort(m.replication.GetUpstream())
@@ -87,6 +88,7 @@ func replicaSets(cluster []*Member) (sets [][]*Member) {
 			}
 		}
 	}
+
 	sorted := slices.SortedFunc(slices.Values(cluster), func(a, b *Member) int {
 		return cmp.Or(cmp.Compare(RoleOrder(b.ReportedRole), RoleOrder(a.ReportedRole)), cmp.Compare(a.Pod.Name, b.Pod.Name))
 	})
@@ -108,6 +110,7 @@ func nameReplicaSets(cluster []*Member) {
 	if !slices.ContainsFunc(cluster, func(m *Member) bool { return m.replication != nil }) {
 		return
 	}
+
 	sets := replicaSets(cluster)
 	names := shardNames{used: map[string]bool{}, led: map[string]bool{}, followed: map[string]bool{}}
 	for _, m := range cluster {
@@ -116,15 +119,18 @@ func nameReplicaSets(cluster []*Member) {
 			names.led[m.Shard] = names.led[m.Shard] || m.ReportedRole == v1alpha1.Primary
 		}
 	}
+
 	for _, set := range sets {
 		name := names.choose(set)
 		if name == "" {
 			continue
 		}
 		for _, m := range set {
-			m.Shard, m.shardSource = name, shardProbed
+			m.Shard = name
+			m.shardSource = shardProbed
 		}
 	}
+
 	// Only a cluster's single shard has the cluster's name, which assumeOneShard restores.
 	renamed := ""
 	for _, m := range slices.Concat(sets...) {
@@ -151,10 +157,12 @@ func (n shardNames) choose(set []*Member) string {
 			return m.Shard
 		}
 	}
+
 	// Replicas alone can be part of any shard.
 	if !leads && source.replication.GetGroup() == "" {
 		return ""
 	}
+
 	name := n.unused(source.Pod.Name)
 	n.used[name] = true
 	return name

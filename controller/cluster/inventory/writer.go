@@ -55,8 +55,10 @@ func WriterOf(p *v1alpha1.DatabasePolicy, pod *corev1.Pod, agent *agentpb.Status
 	}
 	// An operator that applies its whole template fails under any configuration.
 	if declared, ok := declaredEffects[settings.OperatorReaction]; ok && effect != operators.ResizeStalls {
-		w.Effect, w.declared = declared, true
+		w.Effect = declared
+		w.declared = true
 	}
+
 	w.bypassed = slices.Contains(agent.GetKubeletBypass().GetPodUids(), string(pod.UID))
 	oldKubelet := agent.GetLimitsWriter() == "agent"
 	w.ByPolicy = settings.AllowAgent && (w.bypassed || w.Effect != operators.ResizeIgnored)
@@ -75,6 +77,7 @@ func (w LimitsWriter) Check(risks ...operators.ResizeEffect) *kube.Rejection {
 	case w.Effect == operators.ResizeIgnored || slices.Contains(risks, w.Effect):
 		return nil
 	}
+
 	no := kube.Reject("WouldRestart", "%s", w.Conflict())
 	if !w.declared && w.Effect != operators.ResizeStalls {
 		no.Message += ". If the operator ignores in-place resizes, set spec.resize.operatorReaction to Ignore, " +

@@ -92,6 +92,7 @@ func (c *Client) RouteService(ctx context.Context, pod types.NamespacedName, ser
 	if err := c.Get(ctx, pod, &own); err != nil {
 		return "", fmt.Errorf("route Service %q to this controller: read its pod (--identity must be the pod name): %w", service, err)
 	}
+
 	ip := own.Status.PodIP
 	if ip == "" {
 		return "", fmt.Errorf("route Service %q to this controller: pod %q has no IP address yet", service, pod.Name)
@@ -102,11 +103,15 @@ func (c *Client) RouteService(ctx context.Context, pod types.NamespacedName, ser
 		}
 		return ip, nil
 	}
+
 	family := discoveryv1.AddressTypeIPv4
 	if net.ParseIP(ip).To4() == nil {
 		family = discoveryv1.AddressTypeIPv6
 	}
-	name, protocol, ready := "https", corev1.ProtocolTCP, true
+
+	name := "https"
+	protocol := corev1.ProtocolTCP
+	ready := true
 	want := &discoveryv1.EndpointSlice{
 		ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: service, Labels: map[string]string{
 			discoveryv1.LabelServiceName: service, discoveryv1.LabelManagedBy: "mooring-controller", "app.kubernetes.io/part-of": "mooring",
@@ -124,9 +129,12 @@ func (c *Client) RouteService(ctx context.Context, pod types.NamespacedName, ser
 	case equality.Semantic.DeepEqual(is.Endpoints, want.Endpoints) && equality.Semantic.DeepEqual(is.Ports, want.Ports):
 	default:
 		after := is.DeepCopy()
-		after.Labels, after.Endpoints, after.Ports = want.Labels, want.Endpoints, want.Ports
+		after.Labels = want.Labels
+		after.Endpoints = want.Endpoints
+		after.Ports = want.Ports
 		err = c.Patch(ctx, after, client.MergeFrom(&is))
 	}
+
 	if err != nil {
 		return "", fmt.Errorf("route Service %q to this controller: %w", service, err)
 	}
@@ -204,6 +212,7 @@ func Parallelize(n int, do func(i int)) {
 			do(i)
 		})
 	}
+
 	wg.Wait()
 	if len(bugs) > 0 {
 		panic(<-bugs)

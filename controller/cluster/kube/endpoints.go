@@ -20,6 +20,7 @@ func (c *Client) RouteWebhook(ctx context.Context, pod types.NamespacedName, ser
 	if err != nil || c.UseEndpoints || !c.WebhooksNeedEndpoints {
 		return ip, err
 	}
+
 	var own corev1.Pod
 	if err = c.Get(ctx, pod, &own); err == nil {
 		err = c.routeEndpoints(ctx, &own, service, port)
@@ -42,6 +43,7 @@ func (c *Client) routeEndpoints(ctx context.Context, pod *corev1.Pod, service st
 	if client.IgnoreNotFound(err) != nil {
 		return err
 	}
+
 	want := live.DeepCopy()
 	want.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "v1", Kind: "Pod", Name: pod.Name, UID: pod.UID}})
 	want.Object["subsets"] = []any{map[string]any{

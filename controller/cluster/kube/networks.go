@@ -20,6 +20,7 @@ func AllPodIPs(pod *corev1.Pod) []string {
 	if json.Unmarshal([]byte(pod.Annotations[NetworkStatusAnnotation]), &networks) != nil {
 		return all
 	}
+
 	for _, network := range networks {
 		for _, ip := range network.IPs {
 			if a, err := netip.ParseAddr(ip); err == nil && a.Zone() == "" && !slices.Contains(all, a.String()) {

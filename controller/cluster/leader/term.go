@@ -45,7 +45,8 @@ func (term *Term) Start() {
 	term.mu.Lock()
 	defer term.mu.Unlock()
 	term.started = term.now()
-	term.vacancy, term.resumed = term.started.Sub(term.lastLed), nil
+	term.vacancy = term.started.Sub(term.lastLed)
+	term.resumed = nil
 }
 
 // Vacancy returns how long there was no leader before this term.
@@ -90,7 +91,8 @@ func (term *Term) CheckDeadline(asked time.Time, within time.Duration) *kube.Rej
 	if age <= within+faultspec.LateStart {
 		return nil
 	}
-	return kube.Reject(ReasonTooLate, "it was requested %v ago, and no controller was running to start it: create it again if you still need it", age.Round(time.Minute))
+	return kube.Reject(ReasonTooLate,
+		"it was requested %v ago, and no controller was running to start it: create it again if you still need it", age.Round(time.Minute))
 }
 
 // WaitingSince returns the time at which an experiment began waiting to start. Time spent suspended does
@@ -130,18 +132,21 @@ func (term *Term) CheckResumed(uid types.UID, within time.Duration) *kube.Reject
 	if !found || span <= within+faultspec.LateStart {
 		return nil
 	}
-	return kube.Reject(ReasonTooLate, "it was resumed during the last %v, while no controller was running: create it again if you still need it", span.Round(time.Minute))
+	return kube.Reject(ReasonTooLate,
+		"it was resumed during the last %v, while no controller was running: create it again if you still need it", span.Round(time.Minute))
 }
 
 // FindResumed records which experiments and workflows users resumed or approved during a long period
 // without a leader. The objects do not store the time of such a change.
 func (term *Term) FindResumed(ctx context.Context, live client.Reader) error {
 	term.mu.Lock()
-	led, away := term.lastLed, term.vacancy
+	led := term.lastLed
+	away := term.vacancy
 	term.mu.Unlock()
 	if away <= faultspec.LateStart {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	var experiments v1alpha1.ChaosExperimentList
@@ -149,6 +154,7 @@ func (term *Term) FindResumed(ctx context.Context, live client.Reader) error {
 	if err := errors.Join(live.List(ctx, &experiments), live.List(ctx, &workflows)); err != nil {
 		return fmt.Errorf("list experiments and workflows: %w", err)
 	}
+
 	letGo := map[types.UID]time.Time{}
 	note := func(o client.Object) {
 		letGo[o.GetUID()] = led
@@ -158,15 +164,18 @@ func (term *Term) FindResumed(ctx context.Context, live client.Reader) error {
 	}
 	for i := range experiments.Items {
 		e := &experiments.Items[i]
-		if c := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.TargetsResolved); c != nil && c.Reason == lifecycle.ReasonSuspended && !e.Spec.Suspend {
+		if c := meta.FindStatusCondition(e.Status.Conditions,
+			v1alpha1.TargetsResolved); c != nil && c.Reason == lifecycle.ReasonSuspended && !e.Spec.Suspend {
 			note(e)
 		}
 	}
+
 	for i := range workflows.Items {
 		if w := &workflows.Items[i]; released(w) {
 			note(w)
 		}
 	}
+
 	term.mu.Lock()
 	defer term.mu.Unlock()
 	term.resumed = letGo

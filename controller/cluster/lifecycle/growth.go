@@ -37,7 +37,8 @@ func IsGrowth(z *v1alpha1.InstanceResize) bool { return UnattendedGrowth(z) || O
 
 // Overlap reports whether two resizes change the same resource.
 func Overlap(a, b *v1alpha1.InstanceResize) bool {
-	x, y := a.Spec.Resources, b.Spec.Resources
+	x := a.Spec.Resources
+	y := b.Spec.Resources
 	return x.CPU != nil && y.CPU != nil || x.Memory != nil && y.Memory != nil
 }
 
@@ -47,6 +48,7 @@ func Occupies(z, next *v1alpha1.InstanceResize, podUID string) bool {
 	if !Overlap(z, next) && (AutomaticGrowth(next) || AutomaticGrowth(z) && ResizeInProgress(next)) {
 		return false
 	}
+
 	return slices.ContainsFunc(z.Status.Targets, func(x v1alpha1.ResizeTargetStatus) bool {
 		switch x.State {
 		case crdtypes.TargetResizing, crdtypes.TargetSoaking, crdtypes.TargetRollingBack:

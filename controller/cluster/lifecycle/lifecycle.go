@@ -69,7 +69,8 @@ func Halted() *kube.Rejection {
 // Finished reports whether an experiment has reached its final phase.
 func Finished(p v1alpha1.ExperimentPhase) bool {
 	switch p {
-	case v1alpha1.ExperimentRecovered, v1alpha1.ExperimentAborted, v1alpha1.ExperimentDryRun, v1alpha1.ExperimentRefused, v1alpha1.ExperimentFailed:
+	case v1alpha1.ExperimentRecovered, v1alpha1.ExperimentAborted, v1alpha1.ExperimentDryRun, v1alpha1.ExperimentRefused,
+		v1alpha1.ExperimentFailed:
 		return true
 	}
 	return false
@@ -170,6 +171,7 @@ func Forged(e *v1alpha1.ChaosExperiment) string {
 	if n := len(e.Status.Targets); NodeFault(&e.Spec.Fault) && n != 1 {
 		return fmt.Sprintf("a node fault must have one target, but has %d", n)
 	}
+
 	for i := range e.Status.Targets {
 		x := &e.Status.Targets[i]
 		first, _, _ := strings.Cut(x.FaultUID, "-r")
@@ -182,11 +184,13 @@ func Forged(e *v1alpha1.ChaosExperiment) string {
 			return fmt.Sprintf("instance %q does not belong to target %q", x.Instance, x.Pod)
 		}
 	}
+
 	for _, m := range e.Status.Members {
 		if m.Namespace != e.Namespace && !NodeFault(&e.Spec.Fault) {
 			return fmt.Sprintf("member %q is in another namespace", m.Pod)
 		}
 	}
+
 	for i := range e.Status.Guards {
 		if g := &e.Status.Guards[i]; !strings.HasPrefix(g.Instance, e.Namespace+"/"+g.Pod+"/") {
 			return fmt.Sprintf("guarded instance %q does not belong to pod %q", g.Instance, g.Pod)

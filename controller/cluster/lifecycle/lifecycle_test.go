@@ -22,11 +22,16 @@ func TestResumableTargetStaysClaimed(t *testing.T) {
 	}
 	e, x := base()
 	require.True(t, MayResume(e, x, now))
-	e.Spec.OnAgentRestart, e.Spec.OnContainerRestart, x.Reason = v1alpha1.End, v1alpha1.Resume, EndWithContainer
+	e.Spec.OnAgentRestart = v1alpha1.End
+	e.Spec.OnContainerRestart = v1alpha1.Resume
+	x.Reason = EndWithContainer
 	require.True(t, MayResume(e, x, now))
 	for name, change := range map[string]func(*v1alpha1.ChaosExperiment, *v1alpha1.ChaosTargetStatus){
-		"it is not to be resumed": func(e *v1alpha1.ChaosExperiment, _ *v1alpha1.ChaosTargetStatus) { e.Spec.OnAgentRestart = v1alpha1.End },
-		"it is aborted":           func(e *v1alpha1.ChaosExperiment, _ *v1alpha1.ChaosTargetStatus) { e.Spec.Abort = true },
+		"it is not to be resumed": func(e *v1alpha1.ChaosExperiment,
+			_ *v1alpha1.ChaosTargetStatus) {
+			e.Spec.OnAgentRestart = v1alpha1.End
+		},
+		"it is aborted": func(e *v1alpha1.ChaosExperiment, _ *v1alpha1.ChaosTargetStatus) { e.Spec.Abort = true },
 		"it is over": func(e *v1alpha1.ChaosExperiment, _ *v1alpha1.ChaosTargetStatus) {
 			e.Status.Phase = v1alpha1.ExperimentRecovered
 		},

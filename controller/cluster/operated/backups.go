@@ -118,7 +118,8 @@ func backupOf(o *unstructured.Unstructured, k operators.BackupKind) (x Backup, c
 		x.cluster = cmp.Or(x.cluster, valueAt(o, path))
 	}
 	x.Ended, _ = time.Parse(time.RFC3339, valueAt(o, k.Ended))
-	x.Ended, x.Succeeded = cmp.Or(x.Ended, o.GetCreationTimestamp().Time), slices.Contains(k.Succeeded, x.Phase)
+	x.Ended = cmp.Or(x.Ended, o.GetCreationTimestamp().Time)
+	x.Succeeded = slices.Contains(k.Succeeded, x.Phase)
 	x.Repeating = slices.Contains(k.Repeating, x.Phase)
 	failed := slices.Contains(k.Failed, x.Phase) || slices.Contains(k.Failed, valueAt(o, k.Reason))
 	started, _ := time.Parse(time.RFC3339, valueAt(o, k.Started))
@@ -158,9 +159,11 @@ func (b *Backups) Of(ctx context.Context, pod *corev1.Pod) (own []Backup, err er
 			}
 		}
 	}
+
 	if !served {
 		return nil, err
 	}
+
 	slices.SortStableFunc(own, func(a, b Backup) int { return b.Ended.Compare(a.Ended) })
 	return own, nil
 }

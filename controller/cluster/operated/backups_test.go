@@ -19,6 +19,7 @@ func TestWhichBackupsAreRunning(t *testing.T) {
 			kinds[k.Group] = k
 		}
 	}
+
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	const mariaDB = "{status: {conditions: [{type: Complete, message: MESSAGE}]}}"
 	for _, c := range []struct {
@@ -34,7 +35,10 @@ func TestWhichBackupsAreRunning(t *testing.T) {
 		{"pingcap.com", "{status: {phase: Running}}", true},
 		{"pingcap.com", "{spec: {backupMode: log}, status: {phase: Running}}", false},
 		{"dataprotection.kubeblocks.io", "{status: {phase: Deleting}}", false},
-		{"dataprotection.kubeblocks.io", "{metadata: {labels: {dataprotection.kubeblocks.io/backup-type: Continuous}}, status: {phase: Running}}", false},
+		{
+			"dataprotection.kubeblocks.io",
+			"{metadata: {labels: {dataprotection.kubeblocks.io/backup-type: Continuous}}, status: {phase: Running}}", false,
+		},
 		{"k8s.mariadb.com", strings.Replace(mariaDB, "MESSAGE", "Running", 1), true},
 		{"k8s.mariadb.com", strings.Replace(mariaDB, "MESSAGE", "Scheduled", 1), false},
 	} {

@@ -40,6 +40,7 @@ func settingsOf(z *v1alpha1.InstanceResize) (names []string) {
 	if z.Spec.Cache == v1alpha1.CacheFollow {
 		names = append(names, "cache")
 	}
+
 	if z.Spec.NUMA != nil {
 		names = append(names, "numa")
 	}

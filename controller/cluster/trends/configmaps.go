@@ -84,10 +84,8 @@ type loaded struct {
 // load fails unless it can read all ConfigMaps, because the next save would replace what it has missed.
 func (s *Store) load(ctx context.Context) (map[key]Shard, error) {
 	all := loaded{shards: map[key]Shard{}, baselines: map[Member]Baseline{}}
-
 	for bucket := range buckets {
 		var err error
-
 		s.layout[bucket], err = s.loadBucket(ctx, bucket, all)
 		if err != nil {
 			return nil, err
@@ -99,13 +97,11 @@ func (s *Store) load(ctx context.Context) (map[key]Shard, error) {
 	}
 
 	s.baselines.reset(all.baselines)
-
 	return all.shards, nil
 }
 
 func (s *Store) loadBucket(ctx context.Context, bucket int, into loaded) (layout, error) {
 	result := split
-
 	for _, slot := range slotsOf(bucket) {
 		stored, err := s.read(ctx, slot)
 		if err != nil {
@@ -140,7 +136,6 @@ func (s *Store) read(ctx context.Context, slot int) (*corev1.ConfigMap, error) {
 	defer cancel()
 
 	stored := s.configMap(slot)
-
 	err := s.Kube.Live.Get(ctx, client.ObjectKeyFromObject(stored), stored)
 	switch {
 	case apierrors.IsNotFound(err):
@@ -190,7 +185,6 @@ func encode[T any](list []T) ([]byte, error) {
 	}
 
 	err = compressor.Close()
-
 	return data.Bytes(), err
 }
 

@@ -34,7 +34,6 @@ func SameFileSystem(a, b *agentpb.Volume) bool {
 // FileSystems lists each file system of a node's instances once.
 func FileSystems(status *agentpb.StatusReply) []FileSystem {
 	var all []FileSystem
-
 	for _, in := range status.GetInstances() {
 		for _, volume := range in.GetVolumes() {
 			i := slices.IndexFunc(all, func(f FileSystem) bool { return SameFileSystem(f.Volume(), volume) })
@@ -102,7 +101,6 @@ func (f FileSystem) PeakSince(t time.Time) int64 {
 
 func (d Directory) peakSince(t time.Time) int64 {
 	var peak int64
-
 	for _, row := range d.Instance.GetProfile().GetDays() {
 		if row.GetDay() >= dayOf(t) {
 			peak = max(peak, row.GetVolumeBytes()[d.Volume.GetDirectory()])
@@ -163,7 +161,6 @@ func (s *Store) Forecast(f FileSystem, now time.Time) VolumeForecast {
 
 func recentForecast(volume *agentpb.Volume, now time.Time) VolumeForecast {
 	recent := VolumeForecast{Observed: volume.GetObserved().AsDuration()}
-
 	if volume.GetFullIn() != nil {
 		left := max(time.Second, volume.GetFullIn().AsDuration())
 		recent.Growth = forecast.Steady(float64(volume.GetAvailableBytes()) / left.Seconds())
@@ -173,6 +170,5 @@ func recentForecast(volume *agentpb.Volume, now time.Time) VolumeForecast {
 	}
 
 	recent.Growth.Known = recent.Observed >= minObserved
-
 	return recent
 }

@@ -73,7 +73,6 @@ func (s Series) Days() int {
 // Points returns the days that have data, at noon and in millicores or bytes.
 func (s Series) Points() []forecast.Point {
 	points := make([]forecast.Point, 0, len(s.Values))
-
 	for i, value := range s.Values {
 		if value > 0 {
 			points = append(points, forecast.Point{
@@ -139,7 +138,6 @@ func (s Series) with(number, value int32) (Series, bool) {
 	}
 
 	next.Values[number-first] = value
-
 	return next, true
 }
 
@@ -192,7 +190,6 @@ type Shard struct {
 // with adds the row of a member, and reports whether that is a change. It does not modify the receiver.
 func (s Shard) with(row *agentpb.UsageDay) (Shard, bool) {
 	changed := false
-
 	raise := func(series Series, value int64) Series {
 		next, raised := series.with(row.GetDay(), int32(min(value, 1<<31-1)))
 		changed = changed || raised
@@ -263,7 +260,6 @@ func (s Shard) analyze() Shard {
 // newest returns the series that ends last.
 func (s Shard) newest() Series {
 	all := slices.AppendSeq([]Series{s.Memory, s.CPU}, maps.Values(s.Volumes))
-
 	return slices.MaxFunc(all, func(a, b Series) int {
 		return int(a.lastDay() - b.lastDay())
 	})
@@ -272,6 +268,5 @@ func (s Shard) newest() Series {
 // expired reports whether a shard has had no new row for longer than it had rows.
 func (s Shard) expired(today int32) bool {
 	series := s.newest()
-
 	return int(today-series.lastDay()) > max(minIdleDays, series.Days())
 }

@@ -32,7 +32,9 @@ func deceived(t *testing.T, status *agentpb.StatusReply, apply *agentpb.ApplyRep
 		if len(status.GetInstances()) > 0 {
 			proto.Merge(in, status.Instances[0])
 		}
-		in.PodUid, in.Policy = fmt.Sprintf(fixture.PodUID, 1), "db/pg"
+
+		in.PodUid = fmt.Sprintf(fixture.PodUID, 1)
+		in.Policy = "db/pg"
 		for _, f := range faults {
 			uid := f.Uid
 			if len(status.GetFaults()) > 0 {
@@ -52,7 +54,10 @@ func deceived(t *testing.T, status *agentpb.StatusReply, apply *agentpb.ApplyRep
 	for _, wait := range []time.Duration{0, 10 * time.Second, time.Minute, 2 * time.Minute} {
 		w.after(wait)
 		lies()
-		for _, k := range []key{{kind: kindNode, name: "n1"}, {kindPolicy, "db", "pg"}, {kind: kindPool, name: "core"}, {kindChaos, "db", "lag"}, {kind: kindTopology}} {
+		for _, k := range []key{
+			{kind: kindNode, name: "n1"}, {kindPolicy, "db", "pg"}, {kind: kindPool, name: "core"}, {kindChaos, "db", "lag"},
+			{kind: kindTopology},
+		} {
 			turn(k)
 		}
 	}
@@ -79,16 +84,24 @@ func TestAnAgentThatLiesBlocksNoStatus(t *testing.T) {
 	for i := range many {
 		many[i] = long[:10000]
 	}
+
 	never := &timestamppb.Timestamp{Seconds: 1 << 50}
 	w := deceived(t,
 		&agentpb.StatusReply{
-			Instances: []*agentpb.Instance{{Container: long, Role: long, PlacementError: long, Resources: &agentpb.Resources{MemoryNodes: "0-4294967295"}}},
-			Faults:    []*agentpb.Fault{{Error: long, Residue: many, Reason: long, Hits: 1 << 63, Started: never, Ended: never, Phase: "ended"}},
-			Nodes:     []*agentpb.NumaNode{{Cpus: "0-4294967295"}},
-			Pool:      &agentpb.Pool{Last: &agentpb.PoolMoved{Instance: long, Error: long, Began: never}},
+			Instances: []*agentpb.Instance{
+				{Container: long, Role: long, PlacementError: long, Resources: &agentpb.Resources{MemoryNodes: "0-4294967295"}},
+			},
+			Faults: []*agentpb.Fault{
+				{Error: long, Residue: many, Reason: long, Hits: 1 << 63, Started: never, Ended: never, Phase: "ended"},
+			},
+			Nodes: []*agentpb.NumaNode{{Cpus: "0-4294967295"}},
+			Pool:  &agentpb.Pool{Last: &agentpb.PoolMoved{Instance: long, Error: long, Began: never}},
 		},
 		&agentpb.ApplyReply{Changes: many},
-		&agentpb.HistoryReply{Findings: []*agentpb.Finding{{Severity: long, Title: long, Evidence: many}}, Steps: []*agentpb.HistoryStep{{ErrorCodes: map[string]uint64{long: 1}}}},
+		&agentpb.HistoryReply{
+			Findings: []*agentpb.Finding{{Severity: long, Title: long, Evidence: many}},
+			Steps:    []*agentpb.HistoryStep{{ErrorCodes: map[string]uint64{long: 1}}},
+		},
 	)
 	requireWritable(t, w)
 	x := w.lag().Status.Targets[0]

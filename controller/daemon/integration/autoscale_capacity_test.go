@@ -32,7 +32,9 @@ func TestGrowthFitsTheUnrequestedCapacity(t *testing.T) {
 	c.requireServing()
 	require.Equal(t, "NodeFull", c.row(0).CPU.Obstacle)
 
-	c.registry.MustRegister(prometheus.CollectorFunc(func(out chan<- prometheus.Metric) { autoscale.CollectMetrics(c.policyObject(), out) }))
+	c.registry.MustRegister(prometheus.CollectorFunc(func(out chan<- prometheus.Metric) {
+		autoscale.CollectMetrics(c.policyObject(), out)
+	}))
 	require.InDelta(t, 2.9, c.series("autoscale_wanted", "").GetGauge().GetValue(), 1e-9)
 	families, err := c.registry.Gather()
 	require.NoError(t, err)
@@ -47,11 +49,17 @@ func TestDeferredCPUDoesNotHoldUpMemory(t *testing.T) {
 	for name, request := range map[string]func(*modeledCluster){
 		"automatic": func(c *modeledCluster) { c.nodes[0].cpu = 2000 },
 		"manual": func(c *modeledCluster) {
-			c.newResize(cpu("2"), func(z *v1alpha1.InstanceResize) { z.Spec.Target.Pods, z.Spec.Timeout = []string{"pg-0"}, "1h" })
+			c.newResize(cpu("2"), func(z *v1alpha1.InstanceResize) {
+				z.Spec.Target.Pods = []string{"pg-0"}
+				z.Spec.Timeout = "1h"
+			})
 		},
 		"abandoned": func(c *modeledCluster) {
 			pod := c.pod(0)
-			pod.Spec.Containers[0].Resources = corev1.ResourceRequirements{Limits: cpuAndMemory("2", "1Gi"), Requests: cpuAndMemory("2", "1Gi")}
+			pod.Spec.Containers[0].Resources = corev1.ResourceRequirements{
+				Limits:   cpuAndMemory("2", "1Gi"),
+				Requests: cpuAndMemory("2", "1Gi"),
+			}
 			c.update(pod)
 		},
 	} {
@@ -68,7 +76,8 @@ func TestDeferredCPUDoesNotHoldUpMemory(t *testing.T) {
 
 func TestKillDuringADeferredResizeLeavesNoRequest(t *testing.T) {
 	c := newModeledCluster(t, "autoscale: null")
-	c.nodes[1].others, c.nodes[1].memory = 3000, 2*gi
+	c.nodes[1].others = 3000
+	c.nodes[1].memory = 2 * gi
 	c.newResize(cpu("2"))
 	c.run(4)
 	require.Equal(t, v1alpha1.ResizeRolledBack, c.resized("grow").Status.Phase)
@@ -78,7 +87,8 @@ func TestKillDuringADeferredResizeLeavesNoRequest(t *testing.T) {
 func TestStaticManagerBlocksOnlyItsResource(t *testing.T) {
 	c := newModeledCluster(t)
 	c.agent(0).reply.FixedResources = []string{"cpu"}
-	c.nodes[0].cpu, c.nodes[0].memory = 2000, gi
+	c.nodes[0].cpu = 2000
+	c.nodes[0].memory = gi
 	c.run(9)
 	require.Equal(t, "StaticManager", c.row(0).CPU.Obstacle)
 	c.requireServing("1536Mi")
@@ -141,7 +151,10 @@ func TestOOMKillWithAnotherCauseIsNoEvidence(t *testing.T) {
 	for name, cause := range map[string]func(*modeledCluster){
 		"fault": func(c *modeledCluster) {
 			c.agent(0).reply.Faults = []*agentpb.Fault{{
-				Instance: "db/pg-0/server", Phase: "ended", Started: timestamppb.New(c.clock), Ended: timestamppb.New(c.clock.Add(10 * time.Second)),
+				Instance: "db/pg-0/server",
+				Phase:    "ended",
+				Started:  timestamppb.New(c.clock),
+				Ended:    timestamppb.New(c.clock.Add(10 * time.Second)),
 			}}
 		},
 		"full node": func(c *modeledCluster) {
@@ -199,8 +212,10 @@ func TestDeferredRollbackLeavesNoRequest(t *testing.T) {
 
 func TestManualMemoryGrowthWithdrawsAnAbandonedRequest(t *testing.T) {
 	c := newModeledCluster(t, "autoscale: null")
-	pod, size := c.pod(1), cpuAndMemory("2", "1Gi")
-	pod.Spec.Containers[0].Resources, c.nodes[1].others = corev1.ResourceRequirements{Limits: size, Requests: size}, 3000
+	pod := c.pod(1)
+	size := cpuAndMemory("2", "1Gi")
+	pod.Spec.Containers[0].Resources = corev1.ResourceRequirements{Limits: size, Requests: size}
+	c.nodes[1].others = 3000
 	c.update(pod)
 	c.run(1)
 	c.newResize()

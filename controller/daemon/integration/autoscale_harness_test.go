@@ -42,6 +42,7 @@ func newScaling(t *testing.T, specs ...string) *scaling {
 		steady := demand(state.DemandSteady, 0)
 		s.instance(i).Autoscale = &agentpb.Autoscale{Cpu: steady, Memory: steady, Volume: steady}
 	}
+
 	s.configure("autoscale: {mode: Auto, cpu: {min: 500m, max: 4}, memory: {min: 1Gi, max: 4Gi}}")
 	for _, spec := range specs {
 		s.configure(spec)
@@ -91,7 +92,8 @@ func (s *scaling) run(rounds int) {
 		s.reconcile(kindAutoscale, "pg")
 		for _, z := range s.allResizes() {
 			if z.UID == "" { // the fake API server sets neither
-				z.UID, z.CreationTimestamp = types.UID(z.Name), metav1.NewTime(s.clock)
+				z.UID = types.UID(z.Name)
+				z.CreationTimestamp = metav1.NewTime(s.clock)
 				s.update(&z)
 			}
 			if !lifecycle.ResizeFinished(z.Status.Phase) {

@@ -80,6 +80,7 @@ func newModeledCluster(t *testing.T, specs ...string) *modeledCluster {
 		require.NoError(t, c.kube.Create(t.Context(), node))
 		c.recreate(i)
 	}
+
 	c.run(2)
 	return c
 }
@@ -96,24 +97,33 @@ func (c *modeledCluster) recreate(pods ...int) {
 		c.deletePod(i)
 		c.after(time.Second)
 		pod := fixture.Pod(i)
-		pod.UID, pod.CreationTimestamp = types.UID(fmt.Sprint(c.clock.Unix())), metav1.NewTime(c.clock)
+		pod.UID = types.UID(fmt.Sprint(c.clock.Unix()))
+		pod.CreationTimestamp = metav1.NewTime(c.clock)
 		pod.Spec.Containers[0].Resources = *c.template.DeepCopy()
-		pod.Status.Phase, pod.Status.Conditions[0].Status, pod.Status.QOSClass = corev1.PodPending, corev1.ConditionFalse, corev1.PodQOSGuaranteed
+		pod.Status.Phase = corev1.PodPending
+		pod.Status.Conditions[0].Status = corev1.ConditionFalse
+		pod.Status.QOSClass = corev1.PodQOSGuaranteed
 		if !equality.Semantic.DeepEqual(c.template.Limits, c.template.Requests) {
 			pod.Status.QOSClass = corev1.PodQOSBurstable
 		}
+
 		s := &pod.Status.ContainerStatuses[0]
-		s.Resources, s.State.Waiting = c.template.DeepCopy(), &corev1.ContainerStateWaiting{}
+		s.Resources = c.template.DeepCopy()
+		s.State.Waiting = &corev1.ContainerStateWaiting{}
 		require.NoError(c, c.kube.Create(c.Context(), pod))
-		c.nodes[i].podMemory, c.nodes[i].instance.PodUid = c.template.Limits.Memory().Value(), string(pod.UID)
-		c.agent(i).reply.Instances, c.agent(i).cache = nil, gi/8
+		c.nodes[i].podMemory = c.template.Limits.Memory().Value()
+		c.nodes[i].instance.PodUid = string(pod.UID)
+		c.agent(i).reply.Instances = nil
+		c.agent(i).cache = gi / 8
 	}
 }
 
 // fill adds a pod that requests CPU on a node.
 func (c *modeledCluster) fill(i int, cpu string) {
 	pod := fixture.Pod(i)
-	pod.Name, pod.UID, pod.Labels = fmt.Sprint("application-", i), types.UID(fmt.Sprint("application-", i)), nil
+	pod.Name = fmt.Sprint("application-", i)
+	pod.UID = types.UID(fmt.Sprint("application-", i))
+	pod.Labels = nil
 	pod.Spec.Containers[0].Resources = corev1.ResourceRequirements{Requests: cpuAndMemory(cpu, "1Gi")}
 	require.NoError(c, c.kube.Create(c.Context(), pod))
 	c.nodes[i].others += pod.Spec.Containers[0].Resources.Requests.Cpu().MilliValue()
@@ -130,9 +140,14 @@ func (c *modeledCluster) run(rounds int) {
 
 // sync admits a pod's resize, starts or kills its server, and updates the agent's report.
 func (c *modeledCluster) sync(i int) {
-	n, pod, now := c.nodes[i], c.pod(i), metav1.NewTime(c.clock)
-	before, spec, s := pod.DeepCopy(), &pod.Spec.Containers[0].Resources, &pod.Status.ContainerStatuses[0]
-	pod.Status.Phase, pod.Status.Conditions = corev1.PodRunning, pod.Status.Conditions[:1]
+	n := c.nodes[i]
+	pod := c.pod(i)
+	now := metav1.NewTime(c.clock)
+	before := pod.DeepCopy()
+	spec := &pod.Spec.Containers[0].Resources
+	s := &pod.Status.ContainerStatuses[0]
+	pod.Status.Phase = corev1.PodRunning
+	pod.Status.Conditions = pod.Status.Conditions[:1]
 	if cpu := spec.Requests.Cpu(); cpu.MilliValue()+n.others > 4000 && cpu.Cmp(*s.Resources.Requests.Cpu()) > 0 {
 		pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{
 			Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: corev1.PodReasonDeferred, LastTransitionTime: now,
@@ -143,18 +158,25 @@ func (c *modeledCluster) sync(i int) {
 		}
 		s.Resources = spec.DeepCopy()
 	}
+
 	if s.State.Running == nil {
-		s.RestartCount, s.State = kube.Exits(s), corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: now}}
+		s.RestartCount = kube.Exits(s)
+		s.State = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: now}}
 	}
-	cpu, memory := s.Resources.Limits.Cpu().MilliValue(), s.Resources.Limits.Memory().Value()
-	pod.Status.Conditions[0].Status, c.agent(i).reply.Instances = corev1.ConditionTrue, []*agentpb.Instance{n.report(cpu, memory)}
+
+	cpu := s.Resources.Limits.Cpu().MilliValue()
+	memory := s.Resources.Limits.Memory().Value()
+	pod.Status.Conditions[0].Status = corev1.ConditionTrue
+	c.agent(i).reply.Instances = []*agentpb.Instance{n.report(cpu, memory)}
 	if n.memory > min(memory, n.podMemory) {
 		s.State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
 		s.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{
 			Reason: "OOMKilled", FinishedAt: now, ContainerID: "containerd://killed",
 		}
-		pod.Status.Conditions[0].Status, c.agent(i).reply.Instances = corev1.ConditionFalse, nil
+		pod.Status.Conditions[0].Status = corev1.ConditionFalse
+		c.agent(i).reply.Instances = nil
 	}
+
 	if !equality.Semantic.DeepEqual(before, pod) {
 		c.update(pod)
 	}

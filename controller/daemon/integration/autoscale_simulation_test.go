@@ -35,7 +35,8 @@ func TestAutoscaleSimulation(t *testing.T) {
 			c.requireServing()
 			for i, n := range c.nodes {
 				require.GreaterOrEqual(t, n.instance.Resources.CpuMillicores, min(n.cpu, 3000))
-				spec, granted := c.pod(i).Spec.Containers[0].Resources, *c.pod(i).Status.ContainerStatuses[0].Resources
+				spec := c.pod(i).Spec.Containers[0].Resources
+				granted := *c.pod(i).Status.ContainerStatuses[0].Resources
 				require.True(t, equality.Semantic.DeepEqual(spec, granted), "pod %d has a pending request", i)
 				require.Equal(t, c.memory(0), c.memory(i))
 			}
@@ -64,7 +65,8 @@ func (c *modeledCluster) runWithinBounds() {
 	c.takeEvents()
 	for i := range c.nodes {
 		limits := c.pod(i).Spec.Containers[0].Resources.Limits
-		cpu, memory := limits.Cpu().MilliValue(), limits.Memory().Value()
+		cpu := limits.Cpu().MilliValue()
+		memory := limits.Memory().Value()
 		require.True(c, cpu >= 500 && cpu <= 3000 && memory >= gi && memory <= 4*gi, "pod %d has %dm and %d bytes",
 			i, cpu, memory)
 	}

@@ -79,6 +79,7 @@ func TestExperimentDelaysARestoreOnlyOnItsOwnPod(t *testing.T) {
 			e.Status.Targets[0].UID = string(c.pod(0).UID)
 			require.NoError(t, c.kube.Status().Update(t.Context(), e))
 		}
+
 		c.wantsCPU(state.DemandExperiment, 0, 1)
 		c.run(1)
 		require.Equal(t, samePod, c.exits(0) > 0, "%+v", c.row(0).Memory)
@@ -102,6 +103,7 @@ func TestChangedTemplateWinsUnlessBelowNeed(t *testing.T) {
 		if tc.grown {
 			c = grownCluster(t)
 		}
+
 		c.nodes[0].memory = tc.used
 		c.run(2)
 		c.setTemplate(tc.template)
@@ -109,6 +111,7 @@ func TestChangedTemplateWinsUnlessBelowNeed(t *testing.T) {
 			c.recreate(i)
 			c.run(2)
 		}
+
 		c.requireServing(tc.want)
 		require.Zero(t, c.exits(0))
 	}

@@ -32,7 +32,9 @@ func (w *world) recreatePolicy() {
 	require.NoError(w, w.kube.Delete(w.Context(), old))
 	require.NoError(w, w.kube.DeleteAllOf(w.Context(), &v1alpha1.InstanceResize{}, client.InNamespace("db")))
 	p := fixture.Policy()
-	p.UID, p.CreationTimestamp, p.Spec = "recreated", metav1.NewTime(w.clock), old.Spec
+	p.UID = "recreated"
+	p.CreationTimestamp = metav1.NewTime(w.clock)
+	p.Spec = old.Spec
 	require.NoError(w, w.kube.Create(w.Context(), p))
 }
 

@@ -129,9 +129,14 @@ func TestAutoscaleServesHigherGradesFirst(t *testing.T) {
 // behindCoreInstance has pg-0 wait for capacity that pg-2, whose policy claims Core, also needs.
 func behindCoreInstance(t *testing.T) *scaling {
 	s := newScaling(t)
-	core, pod := s.policyObject(), s.pod(2)
-	core.Name, core.ResourceVersion, core.Spec.Grade = "core", "", v1alpha1.GradeCore
-	core.Spec.Selector.MatchLabels["app"], pod.Labels["app"], pod.Spec.NodeName = "core", "core", "n0"
+	core := s.policyObject()
+	pod := s.pod(2)
+	core.Name = "core"
+	core.ResourceVersion = ""
+	core.Spec.Grade = v1alpha1.GradeCore
+	core.Spec.Selector.MatchLabels["app"] = "core"
+	pod.Labels["app"] = "core"
+	pod.Spec.NodeName = "n0"
 	require.NoError(t, s.kube.Create(t.Context(), core))
 	s.update(pod)
 	s.instance(2).Policy = "db/core"
@@ -219,8 +224,10 @@ func TestAutoscaleRestoresTheSizeOfRecreatedPods(t *testing.T) {
 		pod := fixture.Pod(i)
 		pod.UID += "-new"
 		require.NoError(t, s.kube.Create(t.Context(), pod))
-		s.instance(i).PodUid, s.instance(i).Resources.CpuMillicores = string(pod.UID), 1000
+		s.instance(i).PodUid = string(pod.UID)
+		s.instance(i).Resources.CpuMillicores = 1000
 	}
+
 	s.run(7)
 	s.requireCPU(2000)
 }
@@ -283,7 +290,8 @@ func TestAutoscaleSurvivesACrashAtEveryWrite(t *testing.T) {
 	for _, written := range []bool{false, true} {
 		for n, reached := 1, true; reached; n++ {
 			s := newScaling(t)
-			crash, patch := &crashAt{n: n}, s.hooks.SubResourcePatch
+			crash := &crashAt{n: n}
+			patch := s.hooks.SubResourcePatch
 			s.crashes = true
 			s.hooks.SubResourcePatch = func(
 				ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption,
@@ -329,7 +337,8 @@ func TestChangeWindowsDelayManualResizes(t *testing.T) {
 
 func TestAutoscaleVerifiesVolumeExpansion(t *testing.T) {
 	s := newScaling(t, "autoscale: {volume: {max: 12Gi}}", "volume: {size: 1Gi}")
-	pod, claim := s.pod(0), &corev1.PersistentVolumeClaim{}
+	pod := s.pod(0)
+	claim := &corev1.PersistentVolumeClaim{}
 	require.NoError(t, yaml.Unmarshal([]byte(`{volumes: [{name: a}, {name: b, persistentVolumeClaim: {claimName: data}}],
 containers: [{name: server, volumeMounts: [{name: b, mountPath: /var/db/}, {name: a, mountPath: /var}]}]}`), &pod.Spec))
 	require.NoError(t, yaml.Unmarshal([]byte(`{metadata: {namespace: db, name: data}, status: {capacity: {storage: 10Gi}},
@@ -337,7 +346,8 @@ spec: {storageClassName: ssd, resources: {requests: {storage: 10Gi}}}}`), claim)
 	s.update(pod)
 	require.NoError(t, s.kube.Create(t.Context(), claim))
 	report := s.instance(0).Autoscale
-	s.instance(0).DataDir, report.VolumeBytes = "/var/db/16", 10<<30
+	s.instance(0).DataDir = "/var/db/16"
+	report.VolumeBytes = 10 << 30
 	step := func(request, obstacle string) {
 		t.Helper()
 		s.fresh()
@@ -347,7 +357,8 @@ spec: {storageClassName: ssd, resources: {requests: {storage: 10Gi}}}}`), claim)
 		require.Equal(t, obstacle, s.row(0).Volume.Obstacle)
 	}
 	step("10Gi", "NotExpandable")
-	require.NoError(t, s.kube.Create(t.Context(), &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "ssd"}, AllowVolumeExpansion: new(true)}))
+	require.NoError(t,
+		s.kube.Create(t.Context(), &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "ssd"}, AllowVolumeExpansion: new(true)}))
 	step("10Gi", "")
 	report.Volume = demand(state.DemandFillingUp, 15<<30)
 	s.configure("autoscale: {mode: Recommend}")

@@ -72,15 +72,20 @@ func (w *world) takeEvents() (all []string) {
 }
 
 func TestASecondFailureStopsTheFault(t *testing.T) {
-	const tooMany, unready = "TooManyAffected", `pod "db/pg-2" has been unavailable since 2026-03-01T12:00:00Z; cluster "orders" has `
+	const (
+		tooMany = "TooManyAffected"
+		unready = `pod "db/pg-2" has been unavailable since 2026-03-01T12:00:00Z; cluster "orders" has `
+	)
 	for name, c := range map[string]struct {
 		before, during  func(*world)
 		target          string
 		grace           time.Duration
 		reason, message string
 	}{
-		"unready pod":       {nil, notReady(2), "pg-1", 15 * time.Second, tooMany, unready + "3 instances and at most 1"},
-		"deleted pod":       {nil, func(w *world) { w.deletePod(2) }, "pg-1", 15 * time.Second, tooMany, unready + "3 instances and at most 1"},
+		"unready pod": {nil, notReady(2), "pg-1", 15 * time.Second, tooMany, unready + "3 instances and at most 1"},
+		"deleted pod": {
+			nil, func(w *world) { w.deletePod(2) }, "pg-1", 15 * time.Second, tooMany, unready + "3 instances and at most 1",
+		},
 		"during a failover": {nil, notReady(2), "pg-0", time.Minute, tooMany, "1 targets (pg-0), 1 not ready (pg-2)"},
 		"crash loop during a failover": {nil, func(w *world) {
 			notReady(2)(w)
@@ -103,6 +108,7 @@ func TestASecondFailureStopsTheFault(t *testing.T) {
 			if c.before != nil {
 				c.before(w)
 			}
+
 			w.startLong(named(c.target), goesOn)
 			require.Equal(t, renewEvery, w.chaos("lag"), "the check also runs without a lease to renew")
 			c.during(w)
@@ -287,7 +293,8 @@ func TestANodeIsReadOnlyAfterItChanges(t *testing.T) {
 	require.NoError(t, w.kube.Patch(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n2"}},
 		client.RawPatch(types.MergePatchType, []byte(`{"spec":{"unschedulable":true}}`))))
 	require.Equal(t, v1alpha1.ExperimentActive, w.phase("lag"))
-	requireCondition(t, w.lag().Status.Conditions, v1alpha1.WithinBlastRadius, metav1.ConditionUnknown, "NotChecked", `read node "n2": timeout`)
+	requireCondition(t, w.lag().Status.Conditions, v1alpha1.WithinBlastRadius, metav1.ConditionUnknown, "NotChecked",
+		`read node "n2": timeout`)
 	notReady(2)(w)
 	require.Equal(t, v1alpha1.ExperimentAborted, w.phaseAfter(15*time.Second), "the pods are still checked")
 }

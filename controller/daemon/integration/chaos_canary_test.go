@@ -69,6 +69,7 @@ func (w *world) runWithCanary(name string) {
 			w.agents.endFault(f, "deadline")
 		}
 	}
+
 	w.chaos(name)
 	require.Equal(w, v1alpha1.ExperimentRecovered, w.born()[name].Status.Phase)
 	w.after(report.Watched)
@@ -108,18 +109,21 @@ func TestCanaryRejections(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, changes := canaryWorld(t), []change{withCanary}
+			w := canaryWorld(t)
+			changes := []change{withCanary}
 			if c.spec != nil {
 				changes = append(changes, c.spec)
 			}
 			if c.before != nil {
 				c.before(w)
 			}
+
 			w.experiment(changes...)
 			w.chaos("lag")
 			if c.started != nil {
 				c.started(w)
 			}
+
 			w.after(faultspec.CanaryStartWithin)
 			w.chaos("lag")
 			require.Equal(t, v1alpha1.ExperimentRefused, w.lag().Status.Phase)
@@ -172,7 +176,8 @@ func TestWorkflowStepNeedsAPassedCanary(t *testing.T) {
 		t.Run(string(result), func(t *testing.T) {
 			w := canaryWorld(t)
 			w.workflow([]v1alpha1.WorkflowStep{{Name: "first", Run: []string{"slow"}}}, func(s *v1alpha1.ChaosWorkflowSpec) {
-				s.Experiments[0].Canary, s.Rights = testCanary(), &v1alpha1.WorkflowRights{GetSecrets: []string{"login"}}
+				s.Experiments[0].Canary = testCanary()
+				s.Rights = &v1alpha1.WorkflowRights{GetSecrets: []string{"login"}}
 			})
 			w.march()
 			w.runWithCanary(name)
@@ -204,7 +209,10 @@ func TestCanaryRequiresPermissionToGetItsSecret(t *testing.T) {
 
 func TestScheduleWaitsForThePreviousCanary(t *testing.T) {
 	w := canaryWorld(t)
-	w.drills(func(s *v1alpha1.ChaosScheduleSpec) { s.Schedule, s.Experiment.Canary = "*/2 * * * *", testCanary() })
+	w.drills(func(s *v1alpha1.ChaosScheduleSpec) {
+		s.Schedule = "*/2 * * * *"
+		s.Experiment.Canary = testCanary()
+	})
 	w.after(2 * time.Minute)
 	_, own, _ := w.drill()
 	require.Equal(t, testCanary(), own[0].Spec.Canary)
@@ -221,7 +229,9 @@ func TestFaultWaitsForAnEarlierCanary(t *testing.T) {
 	w.experiment(withCanary)
 	w.runWithCanary("lag")
 	w.experiment(func(e *v1alpha1.ChaosExperiment) {
-		e.Name, e.UID, e.Spec.StartingDeadline = "next", "next", new(crdtypes.Duration("1h"))
+		e.Name = "next"
+		e.UID = "next"
+		e.Spec.StartingDeadline = new(crdtypes.Duration("1h"))
 	})
 	w.fresh()
 	w.chaos("next")

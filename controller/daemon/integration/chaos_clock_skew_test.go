@@ -38,11 +38,13 @@ func TestClockSkewPreventsFaults(t *testing.T) {
 				w.after(lifecycle.StartGrace + time.Second)
 				w.chaos("lag")
 			}
+
 			if tt.says == "" {
 				require.Empty(t, row.Message)
 				require.Equal(t, v1alpha1.ExperimentActive, w.lag().Status.Phase)
 				return
 			}
+
 			require.Contains(t, row.Message, tt.says, "an operator sees which node it is")
 			require.Equal(t, v1alpha1.ExperimentRefused, w.lag().Status.Phase)
 			requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "ClockWrong", tt.says)
@@ -63,7 +65,8 @@ func TestAReportIsMadeWhateverTheClocksDoMeanwhile(t *testing.T) {
 			// What was noted before the clock was wrong is translated as what came after it.
 			f := w.agents.fault(w.target())
 			w.agents.endFault(f, "deadline")
-			f.Started, f.Ended = timestamppb.New(f.GetStarted().AsTime().Add(off)), timestamppb.New(w.clock.Add(off))
+			f.Started = timestamppb.New(f.GetStarted().AsTime().Add(off))
+			f.Ended = timestamppb.New(w.clock.Add(off))
 			w.chaos("lag")
 			require.True(t, began.Equal(w.lag().Status.Targets[0].StartedAt))
 			require.True(t, w.clock.Equal(w.lag().Status.EndedAt.Time))

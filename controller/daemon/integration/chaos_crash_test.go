@@ -67,7 +67,8 @@ func (w *world) arm(c *crashAt) {
 		}
 		return nil
 	}
-	w.hooks.SubResourcePatch = func(ctx context.Context, k client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+	w.hooks.SubResourcePatch = func(ctx context.Context, k client.Client, sub string, o client.Object, p client.Patch,
+		opts ...client.SubResourcePatchOption) error {
 		return write(func() error { return k.SubResource(sub).Patch(ctx, o, p, opts...) })
 	}
 	w.hooks.Patch = func(ctx context.Context, k client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
@@ -98,7 +99,8 @@ func (w *world) recorded() {
 	require.NoError(w, w.kube.List(w.Context(), &list))
 	for _, uid := range w.agents.inForce() {
 		listed := slices.ContainsFunc(list.Items, func(e v1alpha1.ChaosExperiment) bool {
-			return !lifecycle.Finished(e.Status.Phase) && slices.ContainsFunc(e.Status.Targets, func(x v1alpha1.ChaosTargetStatus) bool { return x.FaultUID == uid })
+			return !lifecycle.Finished(e.Status.Phase) &&
+				slices.ContainsFunc(e.Status.Targets, func(x v1alpha1.ChaosTargetStatus) bool { return x.FaultUID == uid })
 		})
 		require.True(w, listed, "fault %s is in force without a record", uid)
 	}
@@ -119,12 +121,14 @@ func (w *world) live(c *crashAt, pause time.Duration, meanwhile func(w *world)) 
 			w.fresh()
 			w.after(pause)
 		}
+
 		w.recorded()
 		if meanwhile != nil && w.clock.Sub(begin) >= 20*time.Second {
 			meanwhile(w)
 			meanwhile = nil
 			continue
 		}
+
 		for _, n := range w.agents.nodes {
 			for _, f := range n.reply.Faults {
 				if f.Phase == "active" && !w.clock.Before(f.Deadline.AsTime()) {
@@ -132,8 +136,10 @@ func (w *world) live(c *crashAt, pause time.Duration, meanwhile func(w *world)) 
 				}
 			}
 		}
+
 		var e v1alpha1.ChaosExperiment
-		if client.IgnoreNotFound(w.kube.Get(w.Context(), client.ObjectKey{Namespace: "db", Name: "lag"}, &e)) == nil && (e.Name == "" || lifecycle.Finished(e.Status.Phase) && len(e.Finalizers) == 0) {
+		if client.IgnoreNotFound(w.kube.Get(w.Context(), client.ObjectKey{Namespace: "db", Name: "lag"}, &e)) == nil &&
+			(e.Name == "" || lifecycle.Finished(e.Status.Phase) && len(e.Finalizers) == 0) {
 			return c.step
 		}
 		w.after(3 * time.Second)

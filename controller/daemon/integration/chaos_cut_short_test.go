@@ -27,8 +27,15 @@ func endsWith(reason string) func(*world) {
 }
 
 func TestAFaultThatEndsEarlyIsCutShort(t *testing.T) {
-	const recovered, aborted, failed = v1alpha1.ExperimentRecovered, v1alpha1.ExperimentAborted, v1alpha1.ExperimentFailed
-	const early, perhaps = `the fault on "pg-1" ended after 56s of 3m0s because `, `the fault on "pg-1" may have lasted less than 3m0s because `
+	const (
+		recovered = v1alpha1.ExperimentRecovered
+		aborted   = v1alpha1.ExperimentAborted
+		failed    = v1alpha1.ExperimentFailed
+	)
+	const (
+		early   = `the fault on "pg-1" ended after 56s of 3m0s because `
+		perhaps = `the fault on "pg-1" may have lasted less than 3m0s because `
+	)
 	abort := func(w *world) {
 		e := w.lag()
 		e.Spec.Abort = true
@@ -47,10 +54,14 @@ func TestAFaultThatEndsEarlyIsCutShort(t *testing.T) {
 		"no more effect": {56, endsWith("ended early"), failed, "EndedEarly", early + "it stopped having an effect on the node"},
 		"on the node":    {56, endsWith("stopped"), failed, "StoppedOnNode", early + "it was stopped directly on the node"},
 		"abort":          {56, abort, aborted, "Aborted", early + "it was stopped on request"},
-		"kill switch":    {56, func(w *world) { w.halt(); endsWith("stopped")(w) }, aborted, "Aborted", early + "it was stopped on request"},
+		"kill switch": {
+			56, func(w *world) { w.halt(); endsWith("stopped")(w) }, aborted, "Aborted", early + "it was stopped on request",
+		},
 		"wider outage": {41, func(w *world) { notReady(2)(w); w.phaseAfter(15 * time.Second) }, aborted,
 			"WiderOutage", early + "another member or its node failed"},
-		"agent back after the deadline": {200, endsWith("recovered"), recovered, "AgentRestarted", perhaps + "the agent was stopped or restarted"},
+		"agent back after the deadline": {
+			200, endsWith("recovered"), recovered, "AgentRestarted", perhaps + "the agent was stopped or restarted",
+		},
 		"agent without a record": {56, func(w *world) { w.agents.nodes["n1"].reply.Faults = nil }, failed,
 			"AgentRestarted", perhaps + "the agent was stopped or restarted"},
 		"deadline":                   {180, endsWith("deadline"), recovered, "", ""},
@@ -65,14 +76,19 @@ func TestAFaultThatEndsEarlyIsCutShort(t *testing.T) {
 			require.Equal(t, c.phase, w.phase("lag"))
 			w.after(report.Watched)
 			w.chaos("lag")
-			st, r := w.lag().Status, w.stored()
+			st := w.lag().Status
+			r := w.stored()
 			require.Equal(t, c.message, r.CutShort)
 			if c.reason == "" {
 				require.Nil(t, meta.FindStatusCondition(st.Conditions, v1alpha1.CutShort))
 				require.Equal(t, v1alpha1.OutcomeRecovered, st.Verdict.Outcome)
 				return
 			}
-			known := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionUnknown}[strings.HasPrefix(c.message, early)]
+
+			known := map[bool]metav1.ConditionStatus{
+				true:  metav1.ConditionTrue,
+				false: metav1.ConditionUnknown,
+			}[strings.HasPrefix(c.message, early)]
 			requireCondition(t, st.Conditions, v1alpha1.CutShort, known, c.reason, c.message)
 			var page strings.Builder
 			require.NoError(t, document.WriteExperiment(r, &page))

@@ -53,9 +53,11 @@ func TestInvalidPlannedExperimentIsRejectedEarly(t *testing.T) {
 					require.Contains(t, r.Result.Message, c.says)
 				}
 			}
+
 			if c.says != "" {
 				o, _ := w.march()
-				requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", "not started: ", c.says)
+				requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed",
+					"not started: ", c.says)
 				require.Empty(t, w.born())
 			}
 		})

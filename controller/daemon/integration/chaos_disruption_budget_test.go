@@ -22,7 +22,9 @@ func TestAServerThatWasKilledIsLostForAMinute(t *testing.T) {
 			w.agents.nodes["n1"].reply.Faults = nil // what is known of its agent may be older
 		},
 		"on its node": func(w *world) {
-			w.agents.nodes["n1"].reply.Faults = []*agentpb.Fault{{Kind: "container-kill", Instance: "db/pg-1/server", Phase: "ended", Reason: "done", Ended: timestamppb.New(w.clock)}}
+			w.agents.nodes["n1"].reply.Faults = []*agentpb.Fault{
+				{Kind: "container-kill", Instance: "db/pg-1/server", Phase: "ended", Reason: "done", Ended: timestamppb.New(w.clock)},
+			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -33,7 +35,8 @@ func TestAServerThatWasKilledIsLostForAMinute(t *testing.T) {
 			require.Equal(t, v1alpha1.ExperimentPending, w.phase("next"))
 			var e v1alpha1.ChaosExperiment
 			require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: "db", Name: "next"}, &e))
-			requireCondition(t, e.Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "TooManyAffected", "recently killed by one (pg-1)")
+			requireCondition(t, e.Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "TooManyAffected",
+				"recently killed by one (pg-1)")
 			w.after(time.Minute)
 			require.Equal(t, v1alpha1.ExperimentActive, w.phase("next"))
 		})

@@ -32,14 +32,17 @@ func TestForgedStatusCannotAddTargets(t *testing.T) {
 	for name, change := range map[string]func(*v1alpha1.ChaosExperimentStatus){
 		"an instance of another namespace": func(s *v1alpha1.ChaosExperimentStatus) { s.Targets[0].Instance = "shop/pg-1/server" },
 		"a pod without a uid": func(s *v1alpha1.ChaosExperimentStatus) {
-			s.Targets[0].UID, s.Targets[0].FaultUID = "", experimentUID+"-"
+			s.Targets[0].UID = ""
+			s.Targets[0].FaultUID = experimentUID + "-"
 		},
 		"another experiment's fault": func(s *v1alpha1.ChaosExperimentStatus) {
 			s.Targets[0].FaultUID = "f0000000-0000-4000-8000-000000000001-aaaaaaa1"
 		},
 		"a member of another namespace": func(s *v1alpha1.ChaosExperimentStatus) { s.Members[0].Namespace = "shop" },
 		"a guard about somebody else": func(s *v1alpha1.ChaosExperimentStatus) {
-			s.Guards = []crdtypes.GuardStatus{{Pod: "pg-1", Node: "n1", Instance: "shop/pg-1/server", Figure: "errors", Limit: "1%", For: "10s"}}
+			s.Guards = []crdtypes.GuardStatus{
+				{Pod: "pg-1", Node: "n1", Instance: "shop/pg-1/server", Figure: "errors", Limit: "1%", For: "10s"},
+			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -50,11 +53,13 @@ func TestForgedStatusCannotAddTargets(t *testing.T) {
 			w.after(renewEvery)
 			w.chaos("lag")
 			require.Equal(t, v1alpha1.ExperimentFailed, w.lag().Status.Phase)
-			requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "StatusForged", "not written by a Mooring controller")
+			requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "StatusForged",
+				"not written by a Mooring controller")
 			require.Empty(t, w.lag().Finalizers)
 
 			w.forge(func(s *v1alpha1.ChaosExperimentStatus) {
-				s.StartedAt, s.EndedAt = kube.MicroTime(w.clock), kube.MicroTime(w.clock)
+				s.StartedAt = kube.MicroTime(w.clock)
+				s.EndedAt = kube.MicroTime(w.clock)
 			})
 			w.after(5 * time.Minute)
 			w.chaos("lag")
@@ -68,7 +73,8 @@ func TestForgedStatusCannotStartForbiddenFaults(t *testing.T) {
 	for name, target := range map[string]func(*world, *v1alpha1.ChaosTargetStatus){
 		"to begin": func(_ *world, x *v1alpha1.ChaosTargetStatus) { x.State = v1alpha1.ChaosPending },
 		"in force": func(w *world, x *v1alpha1.ChaosTargetStatus) {
-			x.State, x.StartedAt = v1alpha1.ChaosActive, tomorrow(w)
+			x.StartedAt = tomorrow(w)
+			x.State = v1alpha1.ChaosActive
 		},
 	} {
 		for _, f := range []v1alpha1.Fault{{Freeze: &v1alpha1.Freeze{}}, {NodeIsolate: &v1alpha1.NodeFault{}}} {
@@ -77,20 +83,31 @@ func TestForgedStatusCannotStartForbiddenFaults(t *testing.T) {
 			for _, namespace := range []string{"db", "shop"} {
 				var p v1alpha1.DatabasePolicy
 				require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: namespace, Name: "pg"}, &p))
-				p.Spec.Chaos.AllowNode, p.Spec.Chaos.Allow = false, namespace == "db" && lifecycle.NodeFault(&f)
+				p.Spec.Chaos.AllowNode = false
+				p.Spec.Chaos.Allow = namespace == "db" && lifecycle.NodeFault(&f)
 				w.update(&p)
 			}
+
 			w.experiment(ofNode(f))
 			w.forge(func(s *v1alpha1.ChaosExperimentStatus) {
 				pod := w.pod(1)
-				x := v1alpha1.ChaosTargetStatus{Pod: pod.Name, UID: string(pod.UID), Node: "n1", Instance: "db/pg-1/server", FaultUID: lifecycle.FaultUID(experimentUID, string(pod.UID))}
+				x := v1alpha1.ChaosTargetStatus{
+					Pod:      pod.Name,
+					UID:      string(pod.UID),
+					Node:     "n1",
+					Instance: "db/pg-1/server",
+					FaultUID: lifecycle.FaultUID(experimentUID, string(pod.UID)),
+				}
 				target(w, &x)
-				s.Phase, s.Deadline, s.Targets = v1alpha1.ExperimentActive, kube.MicroTime(w.clock.Add(time.Minute)), []v1alpha1.ChaosTargetStatus{x}
+				s.Phase = v1alpha1.ExperimentActive
+				s.Deadline = kube.MicroTime(w.clock.Add(time.Minute))
+				s.Targets = []v1alpha1.ChaosTargetStatus{x}
 			})
 			for range 3 {
 				w.chaos("lag")
 				w.after(renewEvery)
 			}
+
 			require.Empty(t, w.agents.inForce(), "%s: %+v", name, f)
 			require.Zero(t, w.agents.called("fault"), "%s: %+v", name, f)
 		}
@@ -99,7 +116,8 @@ func TestForgedStatusCannotStartForbiddenFaults(t *testing.T) {
 
 // TestAForgedStatusGoesByTheRulesOfItsExperiment has targets put on record that were never admitted.
 func TestAForgedStatusGoesByTheRulesOfItsExperiment(t *testing.T) {
-	freeze, podKill := v1alpha1.Fault{Freeze: &v1alpha1.Freeze{}}, v1alpha1.Fault{PodKill: &v1alpha1.PodKill{}}
+	freeze := v1alpha1.Fault{Freeze: &v1alpha1.Freeze{}}
+	podKill := v1alpha1.Fault{PodKill: &v1alpha1.PodKill{}}
 	for name, c := range map[string]struct {
 		fault   v1alpha1.Fault
 		arrange func(*world)
@@ -126,8 +144,10 @@ func TestAForgedStatusGoesByTheRulesOfItsExperiment(t *testing.T) {
 			if c.arrange != nil {
 				c.arrange(w)
 			}
+
 			w.forge(func(s *v1alpha1.ChaosExperimentStatus) {
-				s.Phase, s.Deadline = v1alpha1.ExperimentPending, kube.MicroTime(w.clock.Add(time.Minute))
+				s.Phase = v1alpha1.ExperimentPending
+				s.Deadline = kube.MicroTime(w.clock.Add(time.Minute))
 				s.Targets = []v1alpha1.ChaosTargetStatus{{
 					Pod: pod.Name, UID: string(pod.UID), Node: "n1", Instance: "db/pg-1/server", State: v1alpha1.ChaosPending,
 					FaultUID: lifecycle.FaultUID(experimentUID, string(pod.UID)),
@@ -162,7 +182,8 @@ func TestTransientCheckFailureDelaysTheStart(t *testing.T) {
 	w.experiment(func(e *v1alpha1.ChaosExperiment) { e.Spec.Fault = v1alpha1.Fault{Freeze: &v1alpha1.Freeze{}} })
 	pod := w.pod(1)
 	w.forge(func(s *v1alpha1.ChaosExperimentStatus) {
-		s.Phase, s.Deadline = v1alpha1.ExperimentPending, kube.MicroTime(w.clock.Add(w.lag().Spec.Duration.Duration+faultspec.StartAllowance))
+		s.Phase = v1alpha1.ExperimentPending
+		s.Deadline = kube.MicroTime(w.clock.Add(w.lag().Spec.Duration.Duration + faultspec.StartAllowance))
 		s.Targets = []v1alpha1.ChaosTargetStatus{{
 			Pod: pod.Name, UID: string(pod.UID), Node: "n1", Instance: "db/pg-1/server", State: v1alpha1.ChaosPending,
 			FaultUID: lifecycle.FaultUID(experimentUID, string(pod.UID)),
@@ -185,10 +206,22 @@ func (w *world) elsewhere(forge func(*v1alpha1.ChaosExperimentStatus), change ..
 	w.Helper()
 	const pod = "ccccccc2-0000-4000-8000-000000000000"
 	e := w.experiment(append(change, func(e *v1alpha1.ChaosExperiment) {
-		e.Namespace, e.Name, e.UID = "shop", "other", "f0000000-0000-4000-8000-000000000001"
+		e.Namespace = "shop"
+		e.Name = "other"
+		e.UID = "f0000000-0000-4000-8000-000000000001"
 	})...)
-	e.Status.Phase, e.Status.Deadline = v1alpha1.ExperimentActive, kube.MicroTime(w.clock.Add(e.Spec.Duration.Duration+faultspec.StartAllowance))
-	e.Status.Targets = []v1alpha1.ChaosTargetStatus{{Pod: "pg-2", UID: pod, Node: "n2", FaultUID: lifecycle.FaultUID(e.UID, pod), State: v1alpha1.ChaosActive, StartedAt: kube.MicroTime(w.clock)}}
+	e.Status.Phase = v1alpha1.ExperimentActive
+	e.Status.Deadline = kube.MicroTime(w.clock.Add(e.Spec.Duration.Duration + faultspec.StartAllowance))
+	e.Status.Targets = []v1alpha1.ChaosTargetStatus{
+		{
+			Pod:       "pg-2",
+			UID:       pod,
+			Node:      "n2",
+			FaultUID:  lifecycle.FaultUID(e.UID, pod),
+			State:     v1alpha1.ChaosActive,
+			StartedAt: kube.MicroTime(w.clock),
+		},
+	}
 	if forge != nil {
 		forge(&e.Status)
 	}
@@ -198,8 +231,10 @@ func (w *world) elsewhere(forge func(*v1alpha1.ChaosExperimentStatus), change ..
 // TestForgedStatusDoesNotBlockOthers is about what the whole cluster has only one place for.
 func TestForgedStatusDoesNotBlockOthers(t *testing.T) {
 	one := int32(1)
-	active, hourly := v1alpha1.ChaosConfig{MaxActive: &one}, v1alpha1.ChaosConfig{MaxPerHour: &one}
-	delay, node := func(*v1alpha1.ChaosExperiment) {}, ofNode(restart())
+	active := v1alpha1.ChaosConfig{MaxActive: &one}
+	hourly := v1alpha1.ChaosConfig{MaxPerHour: &one}
+	delay := func(*v1alpha1.ChaosExperiment) {}
+	node := ofNode(restart())
 	ends := func(after time.Duration) func(*world, *v1alpha1.ChaosExperimentStatus) {
 		return func(w *world, s *v1alpha1.ChaosExperimentStatus) { s.Deadline = kube.MicroTime(w.clock.Add(after)) }
 	}

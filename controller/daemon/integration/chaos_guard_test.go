@@ -29,7 +29,8 @@ func watchful(t *testing.T) *world {
 
 // slowFrom has the instance of one node be slow from a time on.
 func (w *world) slowFrom(node string, at time.Time) {
-	steady, slow := past(time.Time{}, time.Time{}), past(at, at.Add(time.Hour))
+	steady := past(time.Time{}, time.Time{})
+	slow := past(at, at.Add(time.Hour))
 	w.agents.remember = func(n string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
 		if n == node {
 			return slow(n, r)
@@ -60,7 +61,8 @@ func TestAGuardEndsTheFaultWhenAnotherInstanceSuffers(t *testing.T) {
 	require.Empty(t, w.agents.inForce())
 	e = w.lag()
 	require.Equal(t, v1alpha1.ExperimentAborted, e.Status.Phase)
-	requireCondition(t, e.Status.Conditions, v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `pod "pg-0": p99 1s for 20s (limit: 15ms)`)
+	requireCondition(t, e.Status.Conditions, v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady,
+		`pod "pg-0": p99 1s for 20s (limit: 15ms)`)
 	requireCondition(t, e.Status.Conditions, v1alpha1.FaultActive, metav1.ConditionFalse, lifecycle.ReasonNotSteady, "by a guard")
 	requireCondition(t, e.Status.Conditions, v1alpha1.RecoveryVerified, metav1.ConditionTrue, "Verified")
 	require.True(t, e.Status.Guards[0].Broken)
@@ -77,6 +79,7 @@ func TestAGuardThatHoldsLetsTheFaultLast(t *testing.T) {
 		w.after(15 * time.Second)
 		require.LessOrEqual(t, w.chaos("lag"), renewEvery, "also where no lease is to be renewed")
 	}
+
 	w.after(15 * time.Second)
 	w.agents.endFault(w.agents.fault(w.target()), "deadline")
 	w.chaos("lag")
@@ -103,7 +106,8 @@ func TestGuardNeedsMeasurements(t *testing.T) {
 	w.after(65 * time.Second)
 	w.chaos("lag")
 	require.Empty(t, w.agents.inForce())
-	requireCondition(t, w.lag().Status.Conditions, v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady, "no measurements were received for 1m5s")
+	requireCondition(t, w.lag().Status.Conditions, v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady,
+		"no measurements were received for 1m5s")
 }
 
 func TestGuardReasonIsKept(t *testing.T) {
@@ -112,7 +116,8 @@ func TestGuardReasonIsKept(t *testing.T) {
 	w.chaos("lag")
 	w.slowFrom("n0", w.clock)
 	w.after(20 * time.Second)
-	w.hooks.SubResourcePatch = func(context.Context, client.Client, string, client.Object, client.Patch, ...client.SubResourcePatchOption) error {
+	w.hooks.SubResourcePatch = func(context.Context, client.Client, string, client.Object, client.Patch,
+		...client.SubResourcePatchOption) error {
 		return errCrash
 	}
 	_, err := w.r.reconcile(t.Context(), key{kindChaos, "db", "lag"})
@@ -126,7 +131,8 @@ func TestGuardReasonIsKept(t *testing.T) {
 
 func TestGuardsAreAskedForOncePerStep(t *testing.T) {
 	w := watchful(t)
-	w.experiment(guarded(v1alpha1.Guard{GuardLimit: crdtypes.GuardLimit{MaxErrors: "1%"}}, v1alpha1.Guard{GuardLimit: crdtypes.GuardLimit{MaxP99: "1s"}}))
+	w.experiment(guarded(v1alpha1.Guard{GuardLimit: crdtypes.GuardLimit{MaxErrors: "1%"}},
+		v1alpha1.Guard{GuardLimit: crdtypes.GuardLimit{MaxP99: "1s"}}))
 	w.chaos("lag")
 	require.Equal(t, 2, w.agents.called("history"), "each instance once, for both guards")
 	for range 10 {
@@ -151,7 +157,9 @@ func TestInvalidGuardsAreRejected(t *testing.T) {
 		"a lag by a wrong clock": {
 			func(e *v1alpha1.ChaosExperiment) {
 				guarded(v1alpha1.Guard{GuardLimit: crdtypes.GuardLimit{MaxReplicationDelay: jitter("10s")}})(e)
-				e.Spec.Fault = v1alpha1.Fault{ClockSkew: &v1alpha1.ClockSkew{Accept: v1alpha1.Damage, Offset: metav1.Duration{Duration: time.Minute}}}
+				e.Spec.Fault = v1alpha1.Fault{
+					ClockSkew: &v1alpha1.ClockSkew{Accept: v1alpha1.Damage, Offset: metav1.Duration{Duration: time.Minute}},
+				}
 			}, func(w *world) {
 				for _, n := range w.agents.nodes {
 					n.reply.Capabilities = append(n.reply.Capabilities, &agentpb.Capability{Name: "clock-skew", Ok: true})
@@ -164,7 +172,8 @@ func TestInvalidGuardsAreRejected(t *testing.T) {
 				guarded(v1alpha1.Guard{GuardLimit: crdtypes.GuardLimit{MaxErrors: "1%"}})(e)
 			}, func(w *world) {
 				p := w.policyObject()
-				p.Spec.ClusterLabel, p.Spec.Chaos.MaxAffected = "alone", percentage("100%")
+				p.Spec.ClusterLabel = "alone"
+				p.Spec.Chaos.MaxAffected = percentage("100%")
 				w.update(p)
 				for i := range 3 {
 					pod := w.pod(i)
@@ -174,10 +183,14 @@ func TestInvalidGuardsAreRejected(t *testing.T) {
 			}, "InvalidGuard", "of: Targets",
 		},
 		"a state that is not steady": {
-			guarded(v1alpha1.Guard{GuardLimit: crdtypes.GuardLimit{MaxP99: "100ms"}}), func(w *world) { w.slowFrom("n0", w.clock.Add(-time.Hour)) }, lifecycle.ReasonNotSteady, `pod "pg-0" already violates a guard`,
+			guarded(v1alpha1.Guard{
+				GuardLimit: crdtypes.GuardLimit{MaxP99: "100ms"},
+			}), func(w *world) { w.slowFrom("n0", w.clock.Add(-time.Hour)) }, lifecycle.ReasonNotSteady,
+			`pod "pg-0" already violates a guard`,
 		},
 		"an older agent": {
-			guarded(v1alpha1.Guard{GuardLimit: crdtypes.GuardLimit{MaxErrors: "1%"}}), func(w *world) { w.agents.remember = nil }, "NotMeasured", "upgrade it",
+			guarded(v1alpha1.Guard{GuardLimit: crdtypes.GuardLimit{MaxErrors: "1%"}}), func(w *world) { w.agents.remember = nil },
+			"NotMeasured", "upgrade it",
 		},
 		"a fault that is over before anybody noticed": {
 			func(e *v1alpha1.ChaosExperiment) {
@@ -186,7 +199,8 @@ func TestInvalidGuardsAreRejected(t *testing.T) {
 			}, nil, "InvalidGuard", "needs 25s to detect a violation",
 		},
 		"a time that the server does not know": {
-			guarded(v1alpha1.Guard{Of: v1alpha1.GuardTargets, GuardLimit: crdtypes.GuardLimit{MaxP99: "1s"}}), nil, "InvalidGuard", "net-delay adds latency before statements reach the server",
+			guarded(v1alpha1.Guard{Of: v1alpha1.GuardTargets, GuardLimit: crdtypes.GuardLimit{MaxP99: "1s"}}), nil, "InvalidGuard",
+			"net-delay adds latency before statements reach the server",
 		},
 		"an instance without a delay": {
 			guarded(v1alpha1.Guard{GuardLimit: crdtypes.GuardLimit{MinRate: percentage("some%")}}), nil, "NotMeasured", "not a percentage",

@@ -18,8 +18,11 @@ import (
 func waiting(name string, priority int32) func(*v1alpha1.ChaosExperiment) {
 	hour := crdtypes.Duration("1h")
 	return func(e *v1alpha1.ChaosExperiment) {
-		e.Name, e.UID = name, types.UID(name+experimentUID)
-		e.Spec.Priority, e.Spec.StartingDeadline, e.Spec.Target.Policy = priority, &hour, "pg"
+		e.Name = name
+		e.UID = types.UID(name + experimentUID)
+		e.Spec.Priority = priority
+		e.Spec.StartingDeadline = &hour
+		e.Spec.Target.Policy = "pg"
 	}
 }
 
@@ -65,6 +68,7 @@ func TestHourlyExperimentLimit(t *testing.T) {
 		require.NoError(t, w.kube.Delete(t.Context(), e), "what is deleted was begun all the same")
 		w.chaos(name)
 	}
+
 	w.experiment(waiting("c", 0))
 	require.Equal(t, v1alpha1.ExperimentPending, w.phase("c"))
 	w.after(50 * time.Minute)
@@ -81,11 +85,20 @@ func TestGradesAndLengthsThatAreAllowed(t *testing.T) {
 		lasts   time.Duration
 		refused string
 	}{
-		"its grade":     {v1alpha1.GradeNormal, v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Grades: []v1alpha1.Grade{v1alpha1.GradeNormal}}}}, time.Minute, ""},
-		"another grade": {v1alpha1.GradeCore, v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Grades: []v1alpha1.Grade{v1alpha1.GradeNormal}}}}, time.Minute, `grade "Core"`},
-		"no grade":      {"", v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Grades: []v1alpha1.Grade{v1alpha1.GradeNormal}}}}, time.Minute, `grade "none"`},
-		"long enough":   {"", v1alpha1.ChaosConfig{MaxDuration: &minute}, time.Minute, ""},
-		"too long":      {"", v1alpha1.ChaosConfig{MaxDuration: &minute}, time.Minute + time.Second, "maxDuration of MooringConfig"},
+		"its grade": {
+			v1alpha1.GradeNormal, v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Grades: []v1alpha1.Grade{v1alpha1.GradeNormal}}}},
+			time.Minute, "",
+		},
+		"another grade": {
+			v1alpha1.GradeCore, v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Grades: []v1alpha1.Grade{v1alpha1.GradeNormal}}}},
+			time.Minute, `grade "Core"`,
+		},
+		"no grade": {
+			"", v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Grades: []v1alpha1.Grade{v1alpha1.GradeNormal}}}}, time.Minute,
+			`grade "none"`,
+		},
+		"long enough": {"", v1alpha1.ChaosConfig{MaxDuration: &minute}, time.Minute, ""},
+		"too long":    {"", v1alpha1.ChaosConfig{MaxDuration: &minute}, time.Minute + time.Second, "maxDuration of MooringConfig"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -99,6 +112,7 @@ func TestGradesAndLengthsThatAreAllowed(t *testing.T) {
 				require.Equal(t, v1alpha1.ExperimentActive, w.lag().Status.Phase)
 				return
 			}
+
 			require.Equal(t, v1alpha1.ExperimentRefused, w.lag().Status.Phase)
 			reason := "NotAllowed"
 			if c.config.MaxDuration != nil {
@@ -114,7 +128,8 @@ func TestSuspendedExperimentStartsWhenResumed(t *testing.T) {
 	w.experiment(func(e *v1alpha1.ChaosExperiment) { e.Spec.Suspend = true })
 	w.chaos("lag")
 	require.Equal(t, v1alpha1.ExperimentPending, w.lag().Status.Phase)
-	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionUnknown, lifecycle.ReasonSuspended, "unset spec.suspend")
+	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionUnknown, lifecycle.ReasonSuspended,
+		"unset spec.suspend")
 	w.after(2 * time.Hour)
 	e := w.lag()
 	e.Spec.Suspend = false
@@ -123,11 +138,13 @@ func TestSuspendedExperimentStartsWhenResumed(t *testing.T) {
 	for _, n := range w.agents.nodes {
 		n.err = &fleet.Error{Reason: fleet.Connecting}
 	}
+
 	w.chaos("lag")
 	require.Equal(t, v1alpha1.ExperimentPending, w.lag().Status.Phase)
 	for _, n := range w.agents.nodes {
 		n.err = nil
 	}
+
 	w.after(time.Second)
 	w.chaos("lag")
 	require.Equal(t, v1alpha1.ExperimentActive, w.lag().Status.Phase)

@@ -106,7 +106,8 @@ func TestWithoutALoginCopiesAreNotAssumed(t *testing.T) {
 
 	w.instance(0).Configured.Needed = new(int32(1))
 	w.requirePlan(w.plan(freezing(1)), "BlockedCommits", "synchronous_standby_names", "spec.probe")
-	w.instance(0).Configured, w.instance(1).Configured = configuredAs(1), configuredAs(0)
+	w.instance(0).Configured = configuredAs(1)
+	w.instance(1).Configured = configuredAs(0)
 	w.requirePlan(w.plan(freezing(1)), "UnconfirmedCopy", "despite its label")
 	w.instance(1).Configured = nil
 	w.requirePlan(w.plan(freezing(1)), "UnconfirmedCopy", "may be the primary", "--accept-risk unconfirmed-copy,blocked-commits")
@@ -203,10 +204,12 @@ func TestMajorityWritesNeedTheOnlySecondary(t *testing.T) {
 	w := asked(t, func(p *v1alpha1.DatabasePolicy) { p.Spec.Engine = "mongodb" })
 	w.primaryReports(&agentpb.Durability{Needed: 1, Rule: "majority"})
 	for i := range 3 {
-		w.probeOf(i).Votes, w.probeOf(i).Replication.Group = new(true), "rs0"
+		w.probeOf(i).Votes = new(true)
+		w.probeOf(i).Replication.Group = "rs0"
 	}
 	w.requirePlan(w.plan(freezing(1)), "DryRun")
-	w.probeOf(2).Role, w.probeOf(2).Copy = "", string(v1alpha1.CopyNoData) // an arbiter
+	w.probeOf(2).Role = ""
+	w.probeOf(2).Copy = string(v1alpha1.CopyNoData) // an arbiter
 	w.requirePlan(w.plan(freezing(1)), "BlockedCommits", "majority")
 	w.requirePlan(w.plan(freezing(2)), "DryRun")
 }
@@ -270,10 +273,13 @@ func (w *world) inStatefulSet(pods int) *statefulSet {
 	set := &statefulSet{revision: "a", strategy: "RollingUpdate"}
 	for i := range pods {
 		pod := w.pod(i)
-		pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "pg", UID: "s", Controller: new(true)}}
+		pod.OwnerReferences = []metav1.OwnerReference{
+			{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "pg", UID: "s", Controller: new(true)},
+		}
 		pod.Labels["controller-revision-hash"] = set.revision
 		w.update(pod)
 	}
+
 	w.hooks.Get = func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, how ...client.GetOption) error {
 		u, ok := o.(*unstructured.Unstructured)
 		if !ok || u.GetKind() != "StatefulSet" {
@@ -290,7 +296,8 @@ func (w *world) inStatefulSet(pods int) *statefulSet {
 
 func (w *world) updateTo(revision string, i int) {
 	pod := w.pod(i)
-	pod.Labels["controller-revision-hash"], pod.CreationTimestamp = revision, metav1.NewTime(w.clock)
+	pod.Labels["controller-revision-hash"] = revision
+	pod.CreationTimestamp = metav1.NewTime(w.clock)
 	w.update(pod)
 }
 
@@ -353,7 +360,8 @@ func TestMaintenanceExcludesFaultsAndDecreases(t *testing.T) {
 func TestARolloutEnds(t *testing.T) {
 	w := newWorld(t)
 	set := w.inStatefulSet(3)
-	set.revision, set.partition = "b", 2
+	set.revision = "b"
+	set.partition = 2
 	w.requirePlan(w.plan(), "Maintenance")
 	w.updateTo("b", 2)
 	w.requirePlan(w.plan(), "DryRun") // it has reached its partition

@@ -85,16 +85,29 @@ func TestNetworkFaultPeerSelection(t *testing.T) {
 		"pods by label": {func(n *v1alpha1.NetworkTraffic) {
 			n.PeerPods = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 		}, "with pods app=web", []string{"10.2.0.1", "fd00::1"}},
-		"a service": {func(n *v1alpha1.NetworkTraffic) { n.PeerService = "web" }, "with service web", []string{"10.2.0.1", "10.96.0.7", "fd00::1"}},
+		"a service": {
+			func(n *v1alpha1.NetworkTraffic) { n.PeerService = "web" }, "with service web", []string{"10.2.0.1", "10.96.0.7", "fd00::1"},
+		},
 		"pods of another namespace": {func(n *v1alpha1.NetworkTraffic) {
-			n.PeerNamespace, n.PeerPods = "shop", &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
+			n.PeerNamespace = "shop"
+			n.PeerPods = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 		}, "with pods app=web of namespace shop", []string{"10.3.0.1"}},
-		"a service of another namespace": {func(n *v1alpha1.NetworkTraffic) { n.PeerNamespace, n.PeerService = "shop", "web" }, "with service web of namespace shop", []string{"10.3.0.1", "10.96.0.8"}},
-		"no namespace":                   {func(n *v1alpha1.NetworkTraffic) { n.PeerNamespace, n.PeerService = "absent", "web" }, "", nil},
-		"a role":                         {func(n *v1alpha1.NetworkTraffic) { n.PeerRole = v1alpha1.Primary }, "with each primary", []string{"10.1.0.0"}},
-		"another":                        {func(n *v1alpha1.NetworkTraffic) { n.PeerRole = v1alpha1.Replica }, "with each replica", []string{"10.1.0.2"}},
-		"an address that is none":        {func(n *v1alpha1.NetworkTraffic) { n.Peers = []string{"10.0.0.300"} }, "", nil},
-		"no service":                     {func(n *v1alpha1.NetworkTraffic) { n.PeerService = "absent" }, "", nil},
+		"a service of another namespace": {func(n *v1alpha1.NetworkTraffic) {
+			n.PeerNamespace = "shop"
+			n.PeerService = "web"
+		}, "with service web of namespace shop", []string{"10.3.0.1", "10.96.0.8"}},
+		"no namespace": {func(n *v1alpha1.NetworkTraffic) {
+			n.PeerNamespace = "absent"
+			n.PeerService = "web"
+		}, "", nil},
+		"a role": {
+			func(n *v1alpha1.NetworkTraffic) { n.PeerRole = v1alpha1.Primary }, "with each primary", []string{"10.1.0.0"},
+		},
+		"another": {
+			func(n *v1alpha1.NetworkTraffic) { n.PeerRole = v1alpha1.Replica }, "with each replica", []string{"10.1.0.2"},
+		},
+		"an address that is none": {func(n *v1alpha1.NetworkTraffic) { n.Peers = []string{"10.0.0.300"} }, "", nil},
+		"no service":              {func(n *v1alpha1.NetworkTraffic) { n.PeerService = "absent" }, "", nil},
 		"no pods": {func(n *v1alpha1.NetworkTraffic) {
 			n.PeerPods = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "absent"}}
 		}, "", nil},
@@ -105,16 +118,21 @@ func TestNetworkFaultPeerSelection(t *testing.T) {
 			w.addresses()
 			for namespace, ips := range map[string][]string{"db": {"10.96.0.7", "10.2.0.1", "fd00::1"}, "shop": {"10.96.0.8", "10.3.0.1"}} {
 				web := fixture.Pod(0)
-				web.Namespace, web.Name, web.UID, web.Labels = namespace, "web", "web", map[string]string{"app": "web"}
+				web.Namespace = namespace
+				web.Name = "web"
+				web.UID = "web"
+				web.Labels = map[string]string{"app": "web"}
 				for _, ip := range ips[1:] {
 					web.Status.PodIPs = append(web.Status.PodIPs, corev1.PodIP{IP: ip})
 				}
+
 				require.NoError(t, w.kube.Create(t.Context(), web))
 				require.NoError(t, w.kube.Create(t.Context(), &corev1.Service{
 					ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "web"},
 					Spec:       corev1.ServiceSpec{ClusterIPs: ips[:1], Selector: web.Labels},
 				}))
 			}
+
 			w.experiment(named("pg-1"), func(e *v1alpha1.ChaosExperiment) { tt.narrow(&e.Spec.Fault.NetworkDelay.NetworkTraffic) })
 			w.chaos("lag")
 			if tt.peers == nil {
@@ -122,6 +140,7 @@ func TestNetworkFaultPeerSelection(t *testing.T) {
 				require.NotEqual(t, v1alpha1.ExperimentActive, w.lag().Status.Phase)
 				return
 			}
+
 			require.Equal(t, "net-delay delay=300ms "+tt.fault, w.lag().Status.Fault)
 			require.Equal(t, tt.peers, w.lag().Status.Targets[0].Peers)
 		})

@@ -21,7 +21,8 @@ import (
 // ofNode makes an experiment one of the whole node of a replica.
 func ofNode(f v1alpha1.Fault) func(*v1alpha1.ChaosExperiment) {
 	return func(e *v1alpha1.ChaosExperiment) {
-		e.Spec.Fault, e.Spec.Target.Pods = f, []string{"pg-1"}
+		e.Spec.Fault = f
+		e.Spec.Target.Pods = []string{"pg-1"}
 		createdBy("alice")(e)
 	}
 }
@@ -44,20 +45,29 @@ func nodeWorld(t *testing.T) *world {
 	p.Spec.Chaos.AllowNode = true
 	w.update(&p)
 	other := fixture.Policy()
-	other.Namespace, other.UID, other.Spec.Chaos.AllowNode = "shop", "qqqqqqqq", true
+	other.Namespace = "shop"
+	other.UID = "qqqqqqqq"
+	other.Spec.Chaos.AllowNode = true
 	require.NoError(t, w.kube.Create(t.Context(), other))
 	for i := range 3 {
 		pod := fixture.Pod(i)
-		pod.Namespace, pod.UID = "shop", types.UID("b"+string(pod.UID)[1:])
+		pod.Namespace = "shop"
+		pod.UID = types.UID("b" + string(pod.UID)[1:])
 		require.NoError(t, w.kube.Create(t.Context(), pod))
 	}
+
 	for i := range 3 {
 		n := w.agents.nodes[fmt.Sprintf("n%d", i)]
 		n.reply.Instances = append(n.reply.Instances, &agentpb.Instance{
-			Id: fmt.Sprintf("shop/pg-%d/server", i), Pod: fmt.Sprintf("pg-%d", i), Namespace: "shop", PodUid: "b" + fmt.Sprintf(fixture.PodUID, i)[1:], Policy: "shop/pg",
+			Id:         fmt.Sprintf("shop/pg-%d/server", i),
+			Pod:        fmt.Sprintf("pg-%d", i),
+			Namespace:  "shop",
+			PodUid:     "b" + fmt.Sprintf(fixture.PodUID, i)[1:],
+			Policy:     "shop/pg",
 			Configured: configuredAs(i),
 		})
-		n.reply.Capabilities = append(n.reply.Capabilities, &agentpb.Capability{Name: "node-isolate", Ok: true}, &agentpb.Capability{Name: "node-restart", Ok: true})
+		n.reply.Capabilities = append(n.reply.Capabilities, &agentpb.Capability{Name: "node-isolate", Ok: true},
+			&agentpb.Capability{Name: "node-restart", Ok: true})
 	}
 	return w
 }
@@ -78,8 +88,12 @@ func TestANodeRestarts(t *testing.T) {
 	require.Contains(t, w.lag().Status.Targets[0].Message, "the node is down")
 	require.Equal(t, asked, w.agents.called("fault"), "there is no lease to renew")
 
-	f.Phase, f.Reason, f.Verified, f.Hits = "ended", "node started", true, 1
-	w.agents.nodes["n1"].err, w.agents.nodes["n1"].session = nil, 2
+	f.Phase = "ended"
+	f.Reason = "node started"
+	f.Verified = true
+	f.Hits = 1
+	w.agents.nodes["n1"].err = nil
+	w.agents.nodes["n1"].session = 2
 	w.chaos("lag")
 	require.Equal(t, v1alpha1.ExperimentRecovered, w.lag().Status.Phase)
 	requireCondition(t, w.lag().Status.Conditions, v1alpha1.EffectObserved, metav1.ConditionTrue, "Hits")
@@ -92,7 +106,8 @@ func TestANodeThatForgotIsNotRestartedAgain(t *testing.T) {
 	w.experiment(ofNode(restart()), resumes)
 	w.chaos("lag")
 	asked := w.agents.called("fault")
-	w.agents.nodes["n1"].reply.Faults, w.agents.nodes["n1"].session = nil, 2
+	w.agents.nodes["n1"].reply.Faults = nil
+	w.agents.nodes["n1"].session = 2
 	w.after(10 * time.Second)
 	w.chaos("lag")
 	w.chaos("lag")
@@ -114,22 +129,27 @@ func TestNodeFaultRejections(t *testing.T) {
 		}, nil, "NotAllowed", `policy "shop/pg", whose pod "pg-1" also runs on node "n1"`},
 		"its agent does not allow it": {func(_ *testing.T, w *world) {
 			c := w.agents.nodes["n1"].reply.Capabilities
-			c[len(c)-1].Ok, c[len(c)-1].Detail = false, "not allowed on this node"
+			c[len(c)-1].Ok = false
+			c[len(c)-1].Detail = "not allowed on this node"
 		}, nil, "NotCapable", "not allowed on this node"},
 		"a cluster there would lose too much": {func(t *testing.T, w *world) {
 			var pod corev1.Pod
 			require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: "shop", Name: "pg-2"}, &pod))
 			pod.Status.Conditions[0].Status = corev1.ConditionFalse
 			w.update(&pod)
-		}, nil, "TooManyAffected", `the fault affects every instance on node "n1": cluster "orders" has 3 instances and at most 1 may be affected`},
+		}, nil, "TooManyAffected",
+			`the fault affects every instance on node "n1": cluster "orders" has 3 instances and at most 1 may be affected`},
 		"nobody can say whose a pod there is": {func(t *testing.T, w *world) {
 			twin := fixture.Policy()
-			twin.Namespace, twin.Name, twin.UID = "shop", "pg-new", "rrrrrrrr"
+			twin.Namespace = "shop"
+			twin.Name = "pg-new"
+			twin.UID = "rrrrrrrr"
 			require.NoError(t, w.kube.Create(t.Context(), twin))
 		}, nil, "Conflict", `pod "shop/pg-1" also runs on node "n1" and matches several policies`},
 		"several are meant": {nil, func(e *v1alpha1.ChaosExperiment) {
 			two := intstr.FromInt32(2)
-			e.Spec.Target.Count, e.Spec.Target.Pods = &two, nil
+			e.Spec.Target.Count = &two
+			e.Spec.Target.Pods = nil
 		}, "OneNode", "set spec.target.count to 1"},
 		"another one is broken": {func(t *testing.T, w *world) {
 			w.elsewhere(nil, ofNode(restart()))
@@ -140,6 +160,7 @@ func TestNodeFaultRejections(t *testing.T) {
 			if tt.edit != nil {
 				tt.edit(t, w)
 			}
+
 			w.experiment(ofNode(restart()), func(e *v1alpha1.ChaosExperiment) {
 				if tt.change != nil {
 					tt.change(e)
@@ -164,10 +185,12 @@ func TestNodeFaultCountsAllItsInstances(t *testing.T) {
 	w.r.Kube.Client = blind{w.kube}
 	w.agents.nodes["n1"].reply.Faults = nil // nor has its agent said it yet
 	w.experiment(func(e *v1alpha1.ChaosExperiment) {
-		e.UID, e.Spec.Target.Pods = "f0000000-0000-4000-8000-000000000001", []string{"pg-2"}
+		e.UID = "f0000000-0000-4000-8000-000000000001"
+		e.Spec.Target.Pods = []string{"pg-2"}
 	})
 	w.chaos("lag")
-	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, reasonClusterBusy, `experiment "shop/lag" is in progress in database cluster "orders"`)
+	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, reasonClusterBusy,
+		`experiment "shop/lag" is in progress in database cluster "orders"`)
 }
 
 // TestTwoNodesAreNotBrokenAtOnce is about experiments that begin in the same moment, of which
@@ -185,20 +208,24 @@ func TestTwoNodesAreNotBrokenAtOnce(t *testing.T) {
 		pod.Labels["cluster"] = "ledger"
 		w.update(&pod)
 	}
+
 	w.experiment(ofNode(restart()))
 	w.chaos("lag")
 	require.Len(t, w.agents.inForce(), 1)
 	w.r.Kube.Client = blind{w.kube}
 	w.agents.nodes["n1"].reply.Faults = nil
 	w.experiment(func(e *v1alpha1.ChaosExperiment) {
-		e.Name, e.UID = "second", "f0000000-0000-4000-8000-000000000001"
-		e.Spec.Fault, e.Spec.Target.Pods = restart(), []string{"pg-2"}
+		e.Name = "second"
+		e.UID = "f0000000-0000-4000-8000-000000000001"
+		e.Spec.Fault = restart()
+		e.Spec.Target.Pods = []string{"pg-2"}
 		anyRole(e)
 	}, createdBy("alice"), accepting(v1alpha1.RiskBlockedCommits)) // its cluster has no primary
 	w.chaos("second")
 	var e v1alpha1.ChaosExperiment
 	require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: "db", Name: "second"}, &e))
-	requireCondition(t, e.Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "OneNode", `"db/lag" is already running a node fault`)
+	requireCondition(t, e.Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "OneNode",
+		`"db/lag" is already running a node fault`)
 }
 
 // inShop gives an experiment of the other namespace one turn and says how it stands.
@@ -229,7 +256,8 @@ func TestNodeFaultsStartInCreationOrder(t *testing.T) {
 	require.Equal(t, v1alpha1.ExperimentPending, w.phase("second"))
 	var e v1alpha1.ChaosExperiment
 	require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: "db", Name: "second"}, &e))
-	requireCondition(t, e.Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, reasonOneNode, `"shop/first" is also waiting to run a node fault and is ahead in the queue`)
+	requireCondition(t, e.Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, reasonOneNode,
+		`"shop/first" is also waiting to run a node fault and is ahead in the queue`)
 	require.Equal(t, v1alpha1.ExperimentActive, w.inShop("first").Status.Phase)
 }
 
@@ -244,7 +272,8 @@ func TestQueuedNodeFaultIsNotOvertaken(t *testing.T) {
 	w.requireWaits("node", `"db/lag" is in progress`)
 	w.after(time.Second)
 	w.experiment(waiting("late", 0), named("pg-2"), ofShop)
-	requireCondition(t, w.inShop("late").Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, reasonClusterBusy, `"db/node" is also waiting for database cluster "orders" and is ahead in the queue`)
+	requireCondition(t, w.inShop("late").Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, reasonClusterBusy,
+		`"db/node" is also waiting for database cluster "orders" and is ahead in the queue`)
 	notReady(1)(w) // which nobody else is to wait for
 	w.agents.endFault(w.agents.fault("n1"), "deadline")
 	w.chaos("lag")
@@ -260,7 +289,8 @@ func TestAResizeWaitsForTheNodesOfItsCluster(t *testing.T) {
 	require.NoError(t, err)
 	w.newResize(shrinking)
 	w.resizeTurn("grow")
-	requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits, `experiment "shop/lag": it affects node "n1"`)
+	requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits,
+		`experiment "shop/lag": it affects node "n1"`)
 	w.newResize(resizeOfPods("same-node", "pg-1"))
 	w.resizeTurn("same-node")
 	requireCondition(t, w.resized("same-node").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits, "shop/lag")
@@ -283,7 +313,8 @@ func TestQueuedNodeFaultDoesNotBlockOtherNodes(t *testing.T) {
 	require.Equal(t, v1alpha1.ExperimentPending, w.phase("node"))
 	var e v1alpha1.ChaosExperiment
 	require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: "db", Name: "node"}, &e))
-	requireCondition(t, e.Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, reasonInLine, `"db/unwell" is also waiting for database cluster "orders" and is ahead in the queue`)
+	requireCondition(t, e.Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, reasonInLine,
+		`"db/unwell" is also waiting for database cluster "orders" and is ahead in the queue`)
 	w.after(time.Second)
 	w.experiment(waiting("late", 0), named("pg-2"), ofShop)
 	require.Equal(t, v1alpha1.ExperimentActive, w.inShop("late").Status.Phase)

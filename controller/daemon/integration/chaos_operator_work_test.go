@@ -131,7 +131,9 @@ func TestRevisionsAreComparedWhoeverOwnsThePods(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
 			w.changePods(func(_ int, pod *corev1.Pod) {
-				pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: c.apiVersion, Kind: c.kind, Name: "pg", UID: "o", Controller: new(true)}}
+				pod.OwnerReferences = []metav1.OwnerReference{
+					{APIVersion: c.apiVersion, Kind: c.kind, Name: "pg", UID: "o", Controller: new(true)},
+				}
 				pod.CreationTimestamp = metav1.NewTime(w.clock)
 			})
 			w.requirePlan(w.plan(), "DryRun")

@@ -18,6 +18,7 @@ func TestCommandFaultReportsOnlyItsRevert(t *testing.T) {
 	for _, n := range w.agents.nodes {
 		n.reply.Capabilities = append(n.reply.Capabilities, &agentpb.Capability{Name: "custom-command", Ok: true})
 	}
+
 	w.experiment(func(e *v1alpha1.ChaosExperiment) {
 		e.Spec.Fault = v1alpha1.Fault{CustomCommand: &v1alpha1.CustomCommand{Command: "cut"}}
 	})
@@ -47,12 +48,14 @@ func TestFaultLeftoversFailTheExperiment(t *testing.T) {
 			require.False(t, e.Status.Targets[0].Recovered)
 		})
 	}
+
 	t.Run("a stuck undo is waited for", func(t *testing.T) {
 		w := newWorld(t)
 		w.experiment()
 		w.chaos("lag")
 		f := w.agents.fault(w.target())
-		f.Phase, f.Error = "stuck", "qdisc busy"
+		f.Phase = "stuck"
+		f.Error = "qdisc busy"
 		w.after(2 * time.Minute)
 		w.chaos("lag")
 		require.Equal(t, v1alpha1.ExperimentRecovering, w.lag().Status.Phase)
@@ -104,9 +107,11 @@ func TestANodeThatNeverComesBackIsNotWaitedForWithoutEnd(t *testing.T) {
 		meanwhile func(*world)
 		overBy    time.Duration
 	}{
-		"over by its deadline":       {lasts(9 * time.Minute), func(*world) {}, 9*time.Minute + faultspec.StartAllowance},
-		"over by its lease":          {lasts(9 * time.Minute), aborted, faultspec.Lease},
-		"aborted, and without lease": {func(e *v1alpha1.ChaosExperiment) { goesOn(e); lasts(9 * time.Minute)(e) }, aborted, 9*time.Minute + faultspec.StartAllowance},
+		"over by its deadline": {lasts(9 * time.Minute), func(*world) {}, 9*time.Minute + faultspec.StartAllowance},
+		"over by its lease":    {lasts(9 * time.Minute), aborted, faultspec.Lease},
+		"aborted, and without lease": {
+			func(e *v1alpha1.ChaosExperiment) { goesOn(e); lasts(9 * time.Minute)(e) }, aborted, 9*time.Minute + faultspec.StartAllowance,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -125,7 +130,8 @@ func TestANodeThatNeverComesBackIsNotWaitedForWithoutEnd(t *testing.T) {
 			w.after(silentFor + time.Second)
 			w.chaos("lag")
 			require.Equal(t, v1alpha1.ExperimentFailed, w.lag().Status.Phase)
-			requireCondition(t, w.lag().Status.Conditions, v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "AgentSilent", "cannot be reached")
+			requireCondition(t, w.lag().Status.Conditions, v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "AgentSilent",
+				"cannot be reached")
 			require.Empty(t, w.lag().Finalizers)
 		})
 	}

@@ -35,6 +35,7 @@ func (w *world) ownedBy(kind string) (deleted *[]types.UID) {
 		p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: kind, Name: "pg", UID: "ssssssss", Controller: new(true)}}
 		w.update(p)
 	}
+
 	deleted = &[]types.UID{}
 	w.hooks.Delete = func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.DeleteOption) error {
 		var how client.DeleteOptions
@@ -43,6 +44,7 @@ func (w *world) ownedBy(kind string) (deleted *[]types.UID) {
 		if err := c.Get(ctx, client.ObjectKeyFromObject(o), &pod); err != nil {
 			return err
 		}
+
 		require.NotNil(w, how.Preconditions, "another pod of this name could be hit")
 		require.True(w, how.GracePeriodSeconds == nil || *how.GracePeriodSeconds > 0, "its successor could start beside it")
 		if *how.Preconditions.UID != pod.UID {
@@ -60,7 +62,9 @@ func (w *world) ownedBy(kind string) (deleted *[]types.UID) {
 func (w *world) replace(i int, name, uid string) {
 	w.Helper()
 	p := fixture.Pod(i)
-	p.Name, p.UID, p.CreationTimestamp = name, types.UID(uid), metav1.NewTime(w.clock)
+	p.Name = name
+	p.UID = types.UID(uid)
+	p.CreationTimestamp = metav1.NewTime(w.clock)
 	require.NoError(w, w.kube.Create(w.Context(), p))
 }
 
@@ -118,10 +122,18 @@ func TestPodsThatWouldNotComeBackAreNotDeleted(t *testing.T) {
 		reason string
 		phase  v1alpha1.ExperimentPhase
 	}{
-		"unowned":                  {"", deletes, "Unowned", v1alpha1.ExperimentRefused},
-		"unowned, and it is known": {"", func(e *v1alpha1.ChaosExperiment) { deletes(e); e.Spec.Fault.PodKill.Unowned = true }, "Resolved", v1alpha1.ExperimentActive},
-		"static":                   {"Node", func(e *v1alpha1.ChaosExperiment) { deletes(e); e.Spec.Fault.PodKill.Unowned = true }, "Static", v1alpha1.ExperimentRefused},
-		"a dry run":                {"StatefulSet", func(e *v1alpha1.ChaosExperiment) { deletes(e); e.Spec.DryRun = true }, "DryRun", v1alpha1.ExperimentDryRun},
+		"unowned": {"", deletes, "Unowned", v1alpha1.ExperimentRefused},
+		"unowned, and it is known": {
+			"", func(e *v1alpha1.ChaosExperiment) { deletes(e); e.Spec.Fault.PodKill.Unowned = true }, "Resolved",
+			v1alpha1.ExperimentActive,
+		},
+		"static": {
+			"Node", func(e *v1alpha1.ChaosExperiment) { deletes(e); e.Spec.Fault.PodKill.Unowned = true }, "Static",
+			v1alpha1.ExperimentRefused,
+		},
+		"a dry run": {
+			"StatefulSet", func(e *v1alpha1.ChaosExperiment) { deletes(e); e.Spec.DryRun = true }, "DryRun", v1alpha1.ExperimentDryRun,
+		},
 		"more than the cluster may lose": {"StatefulSet", func(e *v1alpha1.ChaosExperiment) {
 			deletes(e)
 			two(e)
@@ -136,6 +148,7 @@ func TestPodsThatWouldNotComeBackAreNotDeleted(t *testing.T) {
 				p.OwnerReferences = nil
 				w.update(p)
 			}
+
 			w.experiment(c.change)
 			w.chaos("lag")
 			e := w.lag()
@@ -155,7 +168,8 @@ func TestWithoutTheRightToDeletePodsItIsRefused(t *testing.T) {
 	w.experiment(deletes)
 	w.chaos("lag")
 	require.Equal(t, v1alpha1.ExperimentRefused, w.lag().Status.Phase)
-	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "NotDeletable", "forbidden", `grant it in namespace "db" with deploy/podkill/role.yaml or the chart value controller.podKillNamespaces`)
+	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "NotDeletable", "forbidden",
+		`grant it in namespace "db" with deploy/podkill/role.yaml or the chart value controller.podKillNamespaces`)
 }
 
 func TestAnAnswerThatWasLostIsNotTakenForARefusal(t *testing.T) {
@@ -202,12 +216,16 @@ func TestADeletedPodIsLostUntilAnotherIsMade(t *testing.T) {
 			w.after(time.Second)
 			if c.heir != "" {
 				p := fixture.Pod(1)
-				p.Name, p.UID, p.CreationTimestamp = c.heir, "cccccccc-1", metav1.NewTime(w.clock)
+				p.Name = c.heir
+				p.UID = "cccccccc-1"
+				p.CreationTimestamp = metav1.NewTime(w.clock)
 				p.OwnerReferences = w.pod(0).OwnerReferences
 				require.NoError(t, w.kube.Create(t.Context(), p))
 			}
+
 			w.experiment(ofDrill, func(e *v1alpha1.ChaosExperiment) {
-				e.Name, e.UID = "other", "eeeeeeee-0000-4000-8000-000000000002"
+				e.Name = "other"
+				e.UID = "eeeeeeee-0000-4000-8000-000000000002"
 				e.Spec.Target = v1alpha1.ChaosTarget{Policy: "pg", Pods: []string{"pg-0"}}
 			})
 			w.chaos("other")
@@ -215,7 +233,8 @@ func TestADeletedPodIsLostUntilAnotherIsMade(t *testing.T) {
 			require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: "db", Name: "other"}, &other))
 			require.Equal(t, c.phase, other.Status.Phase, "%v", other.Status.Conditions)
 			if c.phase == v1alpha1.ExperimentRefused {
-				requireCondition(t, other.Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "TooManyAffected", "affected by another fault")
+				requireCondition(t, other.Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "TooManyAffected",
+					"affected by another fault")
 			}
 		})
 	}
@@ -229,7 +248,8 @@ func TestAPodIsDeletedOnceWhateverBecomesOfTheController(t *testing.T) {
 			deleted := w.ownedBy("StatefulSet")
 			w.experiment(deletes)
 			writes := 0
-			w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+			w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch,
+				opts ...client.SubResourcePatchOption) error {
 				writes++
 				if writes == 2 { // the one after the deletion
 					return errCrash

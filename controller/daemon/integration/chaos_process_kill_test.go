@@ -43,6 +43,7 @@ func TestAServerIsKilledOnceWhereTheAnswerWasLost(t *testing.T) {
 		w.chaos("lag")
 		w.after(time.Second)
 	}
+
 	require.Len(t, w.agents.nodes[w.lag().Status.Targets[0].Node].reply.Faults, 1)
 	requireCondition(t, w.lag().Status.Conditions, v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "NotRecoverable")
 }

@@ -59,7 +59,8 @@ func TestAMetricEndsTheFaultWhenItDoesNotHold(t *testing.T) {
 	require.Empty(t, w.agents.inForce())
 	e := w.lag()
 	require.Equal(t, v1alpha1.ExperimentAborted, e.Status.Phase)
-	requireCondition(t, e.Status.Conditions, v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"orders paid" is 30, but must be >= 50`)
+	requireCondition(t, e.Status.Conditions, v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady,
+		`"orders paid" is 30, but must be >= 50`)
 	require.Equal(t, "20", e.Status.Metrics[0].Worst)
 }
 
@@ -74,8 +75,10 @@ func TestAMetricThatIsNotKnownAnyMoreEndsTheFault(t *testing.T) {
 		w.after(5 * time.Second)
 		w.chaos("lag")
 	}
+
 	require.Empty(t, w.agents.inForce())
-	requireCondition(t, w.lag().Status.Conditions, v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady, "unavailable for 1m0s", "connection refused")
+	requireCondition(t, w.lag().Status.Conditions, v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady,
+		"unavailable for 1m0s", "connection refused")
 }
 
 func TestAMetricHasToHoldBeforeTheFault(t *testing.T) {
@@ -88,7 +91,10 @@ func TestAMetricHasToHoldBeforeTheFault(t *testing.T) {
 	}{
 		"low already":  {40, nil, paid, lifecycle.ReasonNotSteady, "is 40 before the fault"},
 		"nobody knows": {0, errors.New("the query has no result"), paid, "NotMeasured", "has no result"},
-		"too short":    {80, nil, func(e *v1alpha1.ChaosExperiment) { paid(e); lasts(20 * time.Second)(e) }, "InvalidGuard", "needs 25s to detect a violation"},
+		"too short": {
+			80, nil, func(e *v1alpha1.ChaosExperiment) { paid(e); lasts(20 * time.Second)(e) }, "InvalidGuard",
+			"needs 25s to detect a violation",
+		},
 		"over at once": {80, nil, func(e *v1alpha1.ChaosExperiment) {
 			paid(e)
 			e.Spec.Fault = v1alpha1.Fault{ProcessKill: &v1alpha1.ProcessKill{Signal: "KILL"}}
@@ -101,6 +107,7 @@ func TestAMetricHasToHoldBeforeTheFault(t *testing.T) {
 			if name == "no Prometheus" {
 				w.fresh()
 			}
+
 			w.experiment(c.change)
 			w.chaos("lag")
 			w.after(lifecycle.StartGrace + time.Second)

@@ -43,6 +43,7 @@ func TestOneExperimentAtATimeBreaksADatabaseCluster(t *testing.T) {
 		w.fresh()
 		w.after(time.Second)
 	}
+
 	require.Len(t, w.agents.inForce(), 1)
 	w.agents.endFault(w.agents.fault("n1"), "deadline")
 	w.chaos("lag")
@@ -70,6 +71,7 @@ func TestOldestQueuedExperimentStartsFirst(t *testing.T) {
 		w.experiment(waiting(name, 0), named("pg-1"))
 		w.requireWaits(name, `"db/lag" is in progress`)
 	}
+
 	w.agents.endFault(w.agents.fault("n1"), "deadline")
 	w.chaos("lag")
 	w.fresh()
@@ -122,7 +124,8 @@ func TestOnlyOneOfTwoAdmittedExperimentsStarts(t *testing.T) {
 	for i, name := range []string{"early", "late"} {
 		e := w.experiment(waiting(name, 0))
 		pod := w.pod(i + 1)
-		e.Status.Phase, e.Status.Deadline = v1alpha1.ExperimentPending, kube.MicroTime(w.clock.Add(e.Spec.Duration.Duration+faultspec.StartAllowance))
+		e.Status.Phase = v1alpha1.ExperimentPending
+		e.Status.Deadline = kube.MicroTime(w.clock.Add(e.Spec.Duration.Duration + faultspec.StartAllowance))
 		e.Status.Targets = []v1alpha1.ChaosTargetStatus{{
 			Pod: pod.Name, UID: string(pod.UID), Node: pod.Spec.NodeName, Instance: "db/" + pod.Name + "/server", Cluster: "orders",
 			State: v1alpha1.ChaosPending, FaultUID: lifecycle.FaultUID(e.UID, string(pod.UID)),
@@ -130,6 +133,7 @@ func TestOnlyOneOfTwoAdmittedExperimentsStarts(t *testing.T) {
 		require.NoError(t, w.kube.Status().Update(t.Context(), e))
 		w.after(time.Second)
 	}
+
 	require.Equal(t, v1alpha1.ExperimentFailed, w.phase("late"))
 	require.Equal(t, v1alpha1.ExperimentActive, w.phase("early"))
 	require.Len(t, w.agents.inForce(), 1)

@@ -32,16 +32,28 @@ func past(slow, until time.Time) func(string, *agentpb.HistoryRequest) (*agentpb
 		for at := r.GetSince().AsTime(); at.Before(r.GetUntil().AsTime()); at = at.Add(10 * time.Second) {
 			memory := int64(1 << 28)
 			s := &agentpb.HistoryStep{
-				Start: timestamppb.New(at), Length: durationpb.New(10 * time.Second), Statements: true, Calls: 1000, P50: durationpb.New(time.Millisecond),
-				P99: durationpb.New(5 * time.Millisecond), CpuUsed: durationpb.New(5 * time.Second), MemoryInUseBytes: &memory, Connections: 7,
-				Unread:      &agentpb.Unread{},
-				Replication: &agentpb.CountedReplication{Delay: durationpb.New(time.Second)}, Waits: map[string]*durationpb.Duration{"io": durationpb.New(time.Second)},
+				Start:            timestamppb.New(at),
+				Length:           durationpb.New(10 * time.Second),
+				Statements:       true,
+				Calls:            1000,
+				P50:              durationpb.New(time.Millisecond),
+				P99:              durationpb.New(5 * time.Millisecond),
+				CpuUsed:          durationpb.New(5 * time.Second),
+				MemoryInUseBytes: &memory,
+				Connections:      7,
+				Unread:           &agentpb.Unread{},
+				Replication:      &agentpb.CountedReplication{Delay: durationpb.New(time.Second)},
+				Waits:            map[string]*durationpb.Duration{"io": durationpb.New(time.Second)},
 			}
 			if !at.Before(slow) && at.Before(until) {
-				s.Calls, s.Errors, s.P99, s.ErrorCodes = 100, 50, durationpb.New(time.Second), map[string]uint64{"57014": 50}
+				s.Calls = 100
+				s.Errors = 50
+				s.P99 = durationpb.New(time.Second)
+				s.ErrorCodes = map[string]uint64{"57014": 50}
 			}
 			h.Steps = append(h.Steps, s)
 		}
+
 		h.Findings = []*agentpb.Finding{{Severity: "notice", Title: "what the agent found", Evidence: []string{"e"}, Next: "n"}}
 		return h, nil
 	}
@@ -60,6 +72,7 @@ func ran(t *testing.T, change ...change) *world {
 			w.agents.endFault(f, "deadline")
 		}
 	}
+
 	w.chaos("lag")
 	require.Equal(t, v1alpha1.ExperimentRecovered, w.lag().Status.Phase)
 	return w
@@ -92,7 +105,12 @@ func TestAReportIsMadeOnceTheDatabasesHadTimeToComeBack(t *testing.T) {
 	r := w.stored()
 	require.Equal(t, "recovered", r.Verdict.Outcome)
 	require.EqualValues(t, 20, *r.Verdict.Recovery)
-	require.Equal(t, &v1alpha1.ExperimentVerdict{Outcome: v1alpha1.OutcomeRecovered, Server: v1alpha1.ImpactAffected, Clients: v1alpha1.ImpactAffected, Message: r.Verdict.Text}, w.lag().Status.Verdict, "without active probes nobody knows more")
+	require.Equal(t, &v1alpha1.ExperimentVerdict{
+		Outcome: v1alpha1.OutcomeRecovered,
+		Server:  v1alpha1.ImpactAffected,
+		Clients: v1alpha1.ImpactAffected,
+		Message: r.Verdict.Text,
+	}, w.lag().Status.Verdict, "without active probes nobody knows more")
 	x := r.Targets[0]
 	require.InDelta(t, 100, x.Before[measure.Rate], 1e-9)
 	require.InDelta(t, 10, x.During[measure.Rate], 1e-9)
@@ -137,7 +155,8 @@ func TestAReportTellsHowTheWholeClusterRecovered(t *testing.T) {
 	w.chaos("lag")
 	began := w.clock
 	w.agents.remember = past(began, began)
-	w.roles(began, map[string][]any{"n0": {-300, "primary", 7, "", 70, "replica"}, "n1": {-300, "replica", 30, "primary"}, "n2": {-300, "replica"}})
+	w.roles(began,
+		map[string][]any{"n0": {-300, "primary", 7, "", 70, "replica"}, "n1": {-300, "replica", 30, "primary"}, "n2": {-300, "replica"}})
 	w.after(time.Minute)
 	w.agents.endFault(w.agents.fault("n0"), "deadline")
 	w.chaos("lag")
@@ -186,8 +205,12 @@ func TestReportIncludesEarlierExperiments(t *testing.T) {
 
 func TestReportListsUnreachableAgents(t *testing.T) {
 	for says, lose := range map[string]func(*world){
-		"there is no data for pg-0: pod \"pg-0\": the agent on node \"n0\" cannot be reached": func(w *world) { w.agents.nodes["n0"].err = &fleet.Error{Node: "n0", Reason: fleet.Unreachable} },
-		"there is no data for others: the policy was deleted":                                 func(w *world) { require.NoError(w, w.kube.Delete(w.Context(), w.policyObject())) },
+		"there is no data for pg-0: pod \"pg-0\": the agent on node \"n0\" cannot be reached": func(w *world) {
+			w.agents.nodes["n0"].err = &fleet.Error{Node: "n0", Reason: fleet.Unreachable}
+		},
+		"there is no data for others: the policy was deleted": func(w *world) {
+			require.NoError(w, w.kube.Delete(w.Context(), w.policyObject()))
+		},
 	} {
 		w := ran(t, named("pg-1"))
 		lose(w)
@@ -202,7 +225,8 @@ func TestReportListsUnreachableAgents(t *testing.T) {
 func TestReportingResumesAfterACrash(t *testing.T) {
 	w := ran(t)
 	w.after(report.Watched)
-	w.hooks.SubResourcePatch = func(context.Context, client.Client, string, client.Object, client.Patch, ...client.SubResourcePatchOption) error {
+	w.hooks.SubResourcePatch = func(context.Context, client.Client, string, client.Object, client.Patch,
+		...client.SubResourcePatchOption) error {
 		return errCrash
 	}
 	_, err := w.r.reconcile(t.Context(), key{kindChaos, "db", "lag"})

@@ -36,7 +36,9 @@ func TestAContainerThatIsRestarted(t *testing.T) {
 		w.experiment(two, anyRole, named("pg-0", "pg-1"))
 		w.agents.lie = func(r *agentpb.ApplyReply) {
 			if r.GetFault().GetInstance() == "db/pg-0/server" {
-				r.Fault.Phase, r.Fault.Reason, r.Fault.Verified = "ended", "container ended", true
+				r.Fault.Phase = "ended"
+				r.Fault.Reason = "container ended"
+				r.Fault.Verified = true
 			}
 		}
 		w.chaos("lag")
@@ -76,7 +78,8 @@ func TestAContainerThatIsRestarted(t *testing.T) {
 		w.experiment(comesAgain, func(e *v1alpha1.ChaosExperiment) { e.Spec.Duration.Duration = 8 * time.Minute })
 		w.chaos("lag")
 		node := w.target()
-		remember, gone := past(w.clock, w.clock), w.clock.Add(5*time.Second)
+		remember := past(w.clock, w.clock)
+		gone := w.clock.Add(5 * time.Second)
 		w.agents.remember = func(n string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
 			h, err := remember(n, r)
 			if n == node {
@@ -97,6 +100,7 @@ func TestAContainerThatIsRestarted(t *testing.T) {
 			w.chaos("lag")
 			w.after(time.Second)
 		}
+
 		require.Equal(t, v1alpha1.ChaosPending, w.lag().Status.Targets[0].State)
 		w.after(8 * time.Minute)
 		w.chaos("lag")
@@ -224,7 +228,10 @@ func TestAnAgentThatIsRestarted(t *testing.T) {
 		require.Len(t, w.agents.inForce(), 1)
 	})
 	t.Run("Resume: not on a replica that has become the primary", func(t *testing.T) {
-		for role, says := range map[string]string{"primary": `pod "pg-1" has become the primary`, "replica": "its server reports that it is a primary"} {
+		for role, says := range map[string]string{
+			"primary": `pod "pg-1" has become the primary`,
+			"replica": "its server reports that it is a primary",
+		} {
 			w := asked(t)
 			w.experiment(resumes, named("pg-1"))
 			w.chaos("lag")

@@ -74,7 +74,8 @@ func oceanBaseWorld(t *testing.T) *world {
 }
 
 func TestPodKillNeedsAnOwnerThatKeepsTheData(t *testing.T) {
-	kill, accepted := v1alpha1.Fault{PodKill: &v1alpha1.PodKill{}}, v1alpha1.Fault{PodKill: &v1alpha1.PodKill{Accept: v1alpha1.Damage}}
+	kill := v1alpha1.Fault{PodKill: &v1alpha1.PodKill{}}
+	accepted := v1alpha1.Fault{PodKill: &v1alpha1.PodKill{Accept: v1alpha1.Damage}}
 	w := oceanBaseWorld(t)
 	w.requirePlan(w.planFault(kill), "LastingDamage", "ob-operator would replace the server", "delete its volumes", "Calico")
 	w.requirePlan(w.planFault(accepted, v1alpha1.RiskUnconfirmedCopy), "DryRun")
@@ -124,7 +125,9 @@ func TestAReplacementThatStartsEarlyIsNoticed(t *testing.T) {
 	w.storeShards()
 	w.after(time.Minute)
 	heir := fixture.Pod(3)
-	heir.Labels, heir.Spec.NodeName, heir.CreationTimestamp = old.Labels, "n2", metav1.NewTime(w.clock)
+	heir.Labels = old.Labels
+	heir.Spec.NodeName = "n2"
+	heir.CreationTimestamp = metav1.NewTime(w.clock)
 	require.NoError(t, w.kube.Create(t.Context(), heir))
 	w.storeShards()
 	require.NoError(t, w.kube.Delete(t.Context(), old))
@@ -155,7 +158,8 @@ func TestAZoneIsEmptyOnlyIfItHadData(t *testing.T) {
 func (w *world) addPD() (pods []*corev1.Pod) {
 	for i := range 3 {
 		pod := fixture.Pod(i)
-		pod.Name, pod.UID = fmt.Sprint("orders-pd-", i), types.UID(fmt.Sprint("pd-", i))
+		pod.Name = fmt.Sprint("orders-pd-", i)
+		pod.UID = types.UID(fmt.Sprint("pd-", i))
 		pod.Labels = map[string]string{
 			"app.kubernetes.io/name": "tidb-cluster", "app.kubernetes.io/instance": "orders", "app.kubernetes.io/component": "pd",
 		}
@@ -178,7 +182,8 @@ func TestANodeFaultCountsPD(t *testing.T) {
 	isolate := v1alpha1.Fault{NodeIsolate: &v1alpha1.NodeFault{}}
 	declare := func(w *world, pd []*corev1.Pod) {
 		p := &v1alpha1.DatabasePolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "pd"}}
-		p.Spec.Engine, p.Spec.Selector.MatchLabels = "pd", pd[0].Labels
+		p.Spec.Engine = "pd"
+		p.Spec.Selector.MatchLabels = pd[0].Labels
 		p.Spec.Chaos = v1alpha1.ChaosLimits{Allow: true, AllowNode: true}
 		require.NoError(w, w.kube.Create(w.Context(), p))
 	}
@@ -219,12 +224,15 @@ func TestMissingPDMembersCount(t *testing.T) {
 	w := tikvWorld(t)
 	pd := w.addPD()
 	p := &v1alpha1.DatabasePolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "pd"}}
-	p.Spec.Engine, p.Spec.Selector.MatchLabels, p.Spec.Database = "pd", pd[0].Labels, "orders"
+	p.Spec.Engine = "pd"
+	p.Spec.Selector.MatchLabels = pd[0].Labels
+	p.Spec.Database = "orders"
 	require.NoError(t, w.kube.Create(t.Context(), p))
 	p.Status.ShardStates = []v1alpha1.ShardStatus{{}}
 	for _, pod := range pd {
 		p.Status.ShardStates[0].Members = append(p.Status.ShardStates[0].Members, v1alpha1.ShardMember{Pod: pod.Name})
 	}
+
 	require.NoError(t, w.kube.Status().Update(t.Context(), p))
 	w.requirePlan(w.planFor("", 1), "DryRun")
 	for _, pod := range pd[1:] {
@@ -253,7 +261,10 @@ func TestASecondTiKVWaitsForHealthyStores(t *testing.T) {
 	w.fresh(newInstallation)
 	w.requirePlan(planWith(unreadable, 1), "DryRun")
 	w.requirePlan(w.plan(freezing(1)), "UnconfirmedCopy", "plain HTTP")
-	first := w.experiment(anyRole, named("pg-2"), func(e *v1alpha1.ChaosExperiment) { e.Name, e.UID = "first", "first" })
+	first := w.experiment(anyRole, named("pg-2"), func(e *v1alpha1.ChaosExperiment) {
+		e.Name = "first"
+		e.UID = "first"
+	})
 	w.chaos(first.Name)
 	w.after(2 * time.Minute)
 	w.agents.endFault(w.agents.fault("n2"), "deadline")

@@ -26,6 +26,7 @@ func newZonedWorld(t *testing.T, zones ...string) *world {
 		if zone != "" {
 			node.Labels = map[string]string{v1alpha1.ZoneLabel: zone, "rack": fmt.Sprintf("r%d", i)}
 		}
+
 		node.Spec.PodCIDRs = []string{fmt.Sprintf("10.1.%d.0/24", i)}
 		node.Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: fmt.Sprintf("192.168.0.%d", i)}}
 		require.NoError(t, w.kube.Create(t.Context(), node))
@@ -35,6 +36,7 @@ func newZonedWorld(t *testing.T, zones ...string) *world {
 			w.update(pod)
 		}
 	}
+
 	for name, spec := range map[string]corev1.ServiceSpec{
 		"rw":       {ClusterIP: "10.96.0.1", Selector: map[string]string{"role": "primary"}},
 		"ro":       {ClusterIP: "10.96.0.2", Selector: map[string]string{"role": "replica"}},
@@ -42,7 +44,8 @@ func newZonedWorld(t *testing.T, zones ...string) *world {
 		"headless": {ClusterIP: corev1.ClusterIPNone, Selector: map[string]string{"app": "pg"}},
 		"manual":   {ClusterIP: "10.96.0.4"},
 	} {
-		require.NoError(t, w.kube.Create(t.Context(), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: name}, Spec: spec}))
+		require.NoError(t,
+			w.kube.Create(t.Context(), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: name}, Spec: spec}))
 	}
 	return w
 }
@@ -50,7 +53,10 @@ func newZonedWorld(t *testing.T, zones ...string) *world {
 // webPod adds a client pod to a node.
 func (w *world) webPod(node, ip string) {
 	pod := fixture.Pod(0)
-	pod.Name, pod.UID, pod.Labels, pod.Spec.NodeName = "web-"+ip, "web", map[string]string{"app": "web"}, node
+	pod.Name = "web-" + ip
+	pod.UID = "web"
+	pod.Labels = map[string]string{"app": "web"}
+	pod.Spec.NodeName = node
 	pod.Status.PodIPs = []corev1.PodIP{{IP: ip}}
 	require.NoError(w, w.kube.Create(w.Context(), pod))
 }
@@ -68,7 +74,9 @@ func allowTwoAffected(p *v1alpha1.DatabasePolicySpec) { p.Chaos.MaxAffected = ne
 func partitionZone(zone string, peers v1alpha1.SitePeers) func(*v1alpha1.ChaosExperiment) {
 	return func(e *v1alpha1.ChaosExperiment) {
 		e.Spec.Target = v1alpha1.ChaosTarget{Policy: "pg", Site: &v1alpha1.Site{Value: zone}, Count: new(intstr.FromString("100%"))}
-		e.Spec.Fault = v1alpha1.Fault{NetworkPartition: &v1alpha1.NetworkPartition{NetworkTraffic: v1alpha1.NetworkTraffic{OtherSites: peers}}}
+		e.Spec.Fault = v1alpha1.Fault{
+			NetworkPartition: &v1alpha1.NetworkPartition{NetworkTraffic: v1alpha1.NetworkTraffic{OtherSites: peers}},
+		}
 	}
 }
 
@@ -107,7 +115,8 @@ func TestSiteDrillOnTheMajorityZoneNeedsThePolicy(t *testing.T) {
 	w.experiment(partitionZone("a", v1alpha1.SitePeersInstances))
 	w.chaos("lag")
 	require.Equal(t, v1alpha1.ExperimentRefused, w.lag().Status.Phase)
-	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, "False", "TooManyAffected", "pg-0, pg-1", "raise spec.chaos.maxAffected")
+	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, "False", "TooManyAffected", "pg-0, pg-1",
+		"raise spec.chaos.maxAffected")
 	require.Empty(t, w.agents.calls)
 
 	w = newZonedWorld(t, "a", "a", "b")
@@ -162,7 +171,11 @@ func TestSiteDrillIsAllOrNothing(t *testing.T) {
 				w.webPod("n2", fmt.Sprintf("10.7.0.%d", i))
 			}
 		}},
-		"no site": {reason: "InvalidFault", says: "requires a site", change: func(e *v1alpha1.ChaosExperiment) { e.Spec.Target.Site = nil }},
+		"no site": {
+			reason: "InvalidFault",
+			says:   "requires a site",
+			change: func(e *v1alpha1.ChaosExperiment) { e.Spec.Target.Site = nil },
+		},
 		"node fault": {reason: "OneNode", says: "has 2 instances", change: func(e *v1alpha1.ChaosExperiment) {
 			e.Spec.Fault = v1alpha1.Fault{NodeIsolate: &v1alpha1.NodeFault{}}
 		}},
@@ -171,21 +184,25 @@ func TestSiteDrillIsAllOrNothing(t *testing.T) {
 			if tt.zones == nil {
 				tt.zones = []string{"a", "a", "b"}
 			}
+
 			w := newZonedWorld(t, tt.zones...)
 			w.changePolicy(allowTwoAffected)
 			if tt.world != nil {
 				tt.world(w)
 			}
+
 			changes := []func(*v1alpha1.ChaosExperiment){partitionZone("a", v1alpha1.SitePeersAll), accepting(v1alpha1.RiskUnconfirmedCopy)}
 			if tt.change != nil {
 				changes = append(changes, tt.change)
 			}
+
 			w.experiment(changes...)
 			w.chaos("lag")
 			requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, "False", tt.reason, tt.says)
 			require.Zero(t, w.agents.called("fault"))
 		})
 	}
+
 	t.Run("one fault fails to start", func(t *testing.T) {
 		w := newZonedWorld(t, "a", "a", "b")
 		w.changePolicy(allowTwoAffected)
@@ -204,7 +221,9 @@ func TestReplicationPeersIncludeTheServicesOfTheCluster(t *testing.T) {
 	w.webPod("n3", "10.1.3.7")
 	w.experiment(func(e *v1alpha1.ChaosExperiment) {
 		e.Spec.Target = v1alpha1.ChaosTarget{Policy: "pg", Pods: []string{"pg-2"}}
-		e.Spec.Fault = v1alpha1.Fault{NetworkPartition: &v1alpha1.NetworkPartition{NetworkTraffic: v1alpha1.NetworkTraffic{Replication: true}}}
+		e.Spec.Fault = v1alpha1.Fault{
+			NetworkPartition: &v1alpha1.NetworkPartition{NetworkTraffic: v1alpha1.NetworkTraffic{Replication: true}},
+		}
 	})
 	require.Equal(t, map[string][]string{"pg-2": {"10.1.0.5", "10.1.1.5", "10.96.0.1", "10.96.0.2"}}, w.activePeers())
 }

@@ -20,7 +20,8 @@ func TestAnExperimentWaitsForItsStartTime(t *testing.T) {
 	w := newWorld(t)
 	w.experiment(tomorrow)
 	require.Equal(t, time.Minute, w.chaos("lag"))
-	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionUnknown, "Scheduled", "starts at 2026-03-02T12:00:00Z")
+	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionUnknown, "Scheduled",
+		"starts at 2026-03-02T12:00:00Z")
 
 	w.after(time.Second)
 	w.experiment(waiting("today", 0), kills)
@@ -34,7 +35,10 @@ func TestAnExperimentWaitsForItsStartTime(t *testing.T) {
 }
 
 func TestAMissedStartTimeIsNotMadeUpLater(t *testing.T) {
-	const active, refused = v1alpha1.ExperimentActive, v1alpha1.ExperimentRefused
+	const (
+		active  = v1alpha1.ExperimentActive
+		refused = v1alpha1.ExperimentRefused
+	)
 	for name, c := range map[string]struct {
 		late     time.Duration
 		deadline *crdtypes.Duration
@@ -54,7 +58,8 @@ func TestAMissedStartTimeIsNotMadeUpLater(t *testing.T) {
 			returns(w, 24*time.Hour+c.late)
 			require.Equal(t, c.want, w.phase("lag"), name)
 			if c.want == refused {
-				requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "TooLate", "spec.startAt (2026-03-02T12:00:00Z)")
+				requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "TooLate",
+					"spec.startAt (2026-03-02T12:00:00Z)")
 			}
 		}
 	}

@@ -164,7 +164,8 @@ func TestLeasesAreRenewed(t *testing.T) {
 		w.chaos("lag")
 		n := w.agents.nodes[w.target()]
 		w.agents.race = func() {
-			w.agents.race, n.reply.Faults = nil, nil
+			w.agents.race = nil
+			n.reply.Faults = nil
 			n.session++
 		}
 		w.after(5 * time.Second)
@@ -232,7 +233,8 @@ func TestAStartThatWasInterrupted(t *testing.T) {
 		require.ErrorContains(t, err, "the controller crashes")
 		require.True(t, lifecycle.Admitted(w.lag()))
 		require.Empty(t, w.agents.inForce())
-		w.agents.hook, w.agents.calls = nil, nil
+		w.agents.hook = nil
+		w.agents.calls = nil
 		w.fresh()
 		return w
 	}
@@ -248,15 +250,18 @@ func TestAStartThatWasInterrupted(t *testing.T) {
 		w.chaos("lag")
 		require.Zero(t, w.agents.called("fault"))
 		require.Equal(t, v1alpha1.ExperimentFailed, w.lag().Status.Phase)
-		requireCondition(t, w.lag().Status.Conditions, v1alpha1.FaultActive, metav1.ConditionFalse, "StartFailed", "the start deadline has passed")
+		requireCondition(t, w.lag().Status.Conditions, v1alpha1.FaultActive, metav1.ConditionFalse, "StartFailed",
+			"the start deadline has passed")
 		require.Empty(t, w.lag().Finalizers)
 	})
 	t.Run("was finished when the agents have begun, however late that is seen", func(t *testing.T) {
 		w := admit(t)
 		w.chaos("lag")
 		e := w.lag() // as if the controller had died before it wrote this down
-		e.Status.Phase, e.Status.Conditions = v1alpha1.ExperimentPending, nil
-		e.Status.Targets[0].State, e.Status.Targets[0].StartedAt = v1alpha1.ChaosPending, nil
+		e.Status.Phase = v1alpha1.ExperimentPending
+		e.Status.Conditions = nil
+		e.Status.Targets[0].State = v1alpha1.ChaosPending
+		e.Status.Targets[0].StartedAt = nil
 		require.NoError(t, w.kube.Status().Update(t.Context(), e))
 		w.fresh()
 		n := w.agents.nodes[w.target()]
@@ -274,7 +279,8 @@ func TestAStartThatWasInterrupted(t *testing.T) {
 		w.agents.nodes[w.target()].err = &fleet.Error{Node: w.target(), Reason: fleet.Connecting}
 		w.after(startWindow + faultspec.Lease + time.Second)
 		w.chaos("lag")
-		requireCondition(t, w.lag().Status.Conditions, v1alpha1.FaultActive, metav1.ConditionFalse, "StartFailed", "the start deadline has passed")
+		requireCondition(t, w.lag().Status.Conditions, v1alpha1.FaultActive, metav1.ConditionFalse, "StartFailed",
+			"the start deadline has passed")
 	})
 	t.Run("waits for an agent that is being connected to", func(t *testing.T) {
 		w := admit(t)

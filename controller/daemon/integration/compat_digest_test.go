@@ -46,7 +46,8 @@ func takeOver(t *testing.T, digests ...string) (*world, map[string][]string) {
 	sent := map[string][]string{}
 	w.agents.hook = func(node string, r *agentpb.ApplyRequest) error {
 		for _, d := range r.GetPolicy().GetInstances() {
-			sent[node] = append(sent[node], fmt.Sprintf("%s, probe: %t, TLS: %t", d.GetNuma(), d.GetProbe() != nil, d.GetStatements().GetTlsText()))
+			sent[node] = append(sent[node],
+				fmt.Sprintf("%s, probe: %t, TLS: %t", d.GetNuma(), d.GetProbe() != nil, d.GetStatements().GetTlsText()))
 		}
 		return nil
 	}

@@ -61,6 +61,7 @@ func TestCompatMetrics(t *testing.T) {
 			}
 		}
 	}
+
 	families, err := registry.Gather()
 	require.NoError(t, err)
 	var facts []string
@@ -81,6 +82,7 @@ func TestCompatStoredObjects(t *testing.T) {
 		if kind == "DiagnosticQuery" {
 			continue // it is deleted after a minute, whether or not it can be decoded
 		}
+
 		contract.Fixture(t, kind+".yaml", func(t *testing.T, dir string) {
 			o := reflect.New(typ).Interface().(client.Object)
 			contract.Fill(o)

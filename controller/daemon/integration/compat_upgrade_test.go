@@ -179,7 +179,10 @@ func TestCompatResizeKeepsItsApprovals(t *testing.T) {
 }
 
 func TestCompatWorkflowKeepsItsApproval(t *testing.T) {
-	const name, experiment = "approved-workflow.yaml", "payday.go.slow"
+	const (
+		name       = "approved-workflow.yaml"
+		experiment = "payday.go.slow"
+	)
 	contract.Fixture(t, name, func(t *testing.T, dir string) {
 		w := fourEyesWorld(t)
 		w.workflow(approvedSteps)
@@ -222,6 +225,7 @@ func (w *world) saveCluster(dir, name string) {
 			return err
 		}))
 	}
+
 	text, err := yaml.Marshal(stored)
 	require.NoError(w, err)
 	contract.Write(w.T, dir, name, text)
@@ -240,7 +244,8 @@ func (w *world) loadCluster(dir, name string) {
 		if pod, ok := o.(*corev1.Pod); ok {
 			limits := pod.Spec.Containers[0].Resources.Limits
 			size := w.agents.nodes[pod.Spec.NodeName].reply.Instances[0].Resources
-			size.CpuMillicores, size.MemoryLimitBytes = limits.Cpu().MilliValue(), limits.Memory().Value()
+			size.CpuMillicores = limits.Cpu().MilliValue()
+			size.MemoryLimitBytes = limits.Memory().Value()
 		}
 	}
 	w.fresh()

@@ -146,11 +146,17 @@ func soundServer(engine state.Engine, now time.Time) *rules.Input {
 			Settings:  settings,
 			Accounts:  []catalog.Account{{Name: "app", CanLogin: true}},
 			Allowlist: []catalog.HostRule{{Type: "host", Method: "scram-sha-256", Users: []string{"all"}, Address: "10.1.0.0/16"}},
-			Tables:    []*catalog.Table{{Name: catalog.Name{Schema: "public", Table: "entry"}, Rows: 1 << 20, Indexes: []catalog.Index{index}}},
-			Archiver:  &catalog.Archiver{Succeeded: now, Known: true},
-			Gaps:      map[catalog.Part]catalog.Gap{},
+			Tables: []*catalog.Table{
+				{Name: catalog.Name{Schema: "public", Table: "entry"}, Rows: 1 << 20, Indexes: []catalog.Index{index}},
+			},
+			Archiver: &catalog.Archiver{Succeeded: now, Known: true},
+			Gaps:     map[catalog.Part]catalog.Gap{},
 		},
-		Access:   &rules.Access{Since: now.Add(-fortyDays), Logins: []rules.Login{login}, Baselines: map[string]time.Time{"app": now.Add(-time.Hour)}},
+		Access: &rules.Access{
+			Since:     now.Add(-fortyDays),
+			Logins:    []rules.Login{login},
+			Baselines: map[string]time.Time{"app": now.Add(-time.Hour)},
+		},
 		Workload: &rules.Workload{Since: now.Add(-time.Hour)},
 		Idle:     map[string]time.Time{"public.entry.by_day": now},
 	}
@@ -185,7 +191,8 @@ func newAuditedServers(t *testing.T, engine state.Engine) *auditedServers {
 	}
 
 	a.cluster = a.create("Cluster", "{spec: {plugins: [{name: barman-cloud, isWALArchiver: true}]}}")
-	a.backup = a.create("Backup", fmt.Sprintf("{spec: {cluster: {name: orders}}, status: {phase: completed, stoppedAt: %q}}", w.clock.Format(time.RFC3339)))
+	a.backup = a.create("Backup",
+		fmt.Sprintf("{spec: {cluster: {name: orders}}, status: {phase: completed, stoppedAt: %q}}", w.clock.Format(time.RFC3339)))
 
 	auditor := &inspect.Auditor{Inspector: w.r.answers.Inspector, Agents: a, Kube: w.r.Kube, Versions: w.r.Kube.RESTMapping}
 	answers.Bind(w.r.answers.Table, query.KindAudit, auditor.Audit)
@@ -211,7 +218,12 @@ func (a *auditedServers) Inspect(_ context.Context, node string, _ *agentpb.Insp
 		return &agentpb.InspectReply{Unavailable: "the agent cannot log in"}, nil
 	}
 
-	reply := &agentpb.InspectReply{Time: timestamppb.New(in.Now), Version: in.Version, Indexes: rules.SurveyIndexes(&in), Checks: rules.Judge(&in)}
+	reply := &agentpb.InspectReply{
+		Time:    timestamppb.New(in.Now),
+		Version: in.Version,
+		Indexes: rules.SurveyIndexes(&in),
+		Checks:  rules.Judge(&in),
+	}
 	if _, unread := in.Gaps[catalog.Settings]; !unread {
 		reply.Settings = map[string]string{"work_mem": in.Settings["work_mem"].Value}
 	}

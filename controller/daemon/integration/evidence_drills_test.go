@@ -163,12 +163,13 @@ func drillWithoutFailover(t *testing.T, random *rand.Rand, healthy bool) situati
 		"chaos workflow run":    d.replays("chaos", "workflow", "run", "--watch", "-f", workflowFile(d.w)),
 		"check drill":           d.prints(`"name": "drill",\s+"weight": \d+,\s+"result": "passed"`, "inspect", "-o", "json"),
 
-		"page /experiments":                               d.sees("/experiments", ok),
-		"page /experiments/{namespace}/{name}":            d.sees("/experiments/db/"+failoverExperiment, "card answer "+agentpb.HealthOK),
-		"page /reports":                                   d.sees("/reports", ok),
-		"page /reports/{namespace}/{name}/{format}":       d.offers("/reports/db/"+failoverExperiment+"/html", "verdict recovered"),
-		"page /reports/{namespace}/{name}/beside/{other}": d.sees("/reports/db/"+failoverExperiment+"/beside/"+failoverExperiment, "<td>recovered"),
-		"page /drills/{namespace}/{name}/{format}":        d.offers("/drills/db/payday/html", "verdict recovered"),
+		"page /experiments":                         d.sees("/experiments", ok),
+		"page /experiments/{namespace}/{name}":      d.sees("/experiments/db/"+failoverExperiment, "card answer "+agentpb.HealthOK),
+		"page /reports":                             d.sees("/reports", ok),
+		"page /reports/{namespace}/{name}/{format}": d.offers("/reports/db/"+failoverExperiment+"/html", "verdict recovered"),
+		"page /reports/{namespace}/{name}/beside/{other}": d.sees("/reports/db/"+failoverExperiment+"/beside/"+failoverExperiment,
+			"<td>recovered"),
+		"page /drills/{namespace}/{name}/{format}": d.offers("/drills/db/payday/html", "verdict recovered"),
 	}
 	for subject, judge := range judges {
 		judges[subject] = d.afterReport(judge)

@@ -85,8 +85,15 @@ func inspectedWorld(t *testing.T) *world {
 		in.LocalShare = new(1.0)
 		in.Diagnosis = &agentpb.Diagnosis{}
 		in.Active.Lag = durationpb.New(0)
-		in.Recent = &agentpb.Recent{ThrottledShare: new(0.0), Requests: 100, Unread: &agentpb.Unread{}, OldestTransaction: durationpb.New(0)}
-		in.Volumes = []*agentpb.Volume{{Directory: "data", SizeBytes: 100, UsedBytes: 50, AvailableBytes: 50, Observed: durationpb.New(time.Hour)}}
+		in.Recent = &agentpb.Recent{
+			ThrottledShare:    new(0.0),
+			Requests:          100,
+			Unread:            &agentpb.Unread{},
+			OldestTransaction: durationpb.New(0),
+		}
+		in.Volumes = []*agentpb.Volume{
+			{Directory: "data", SizeBytes: 100, UsedBytes: 50, AvailableBytes: 50, Observed: durationpb.New(time.Hour)},
+		}
 	}
 	return w
 }

@@ -39,7 +39,9 @@ func (a *recordingAgents) Status(node string) (fleet.Status, error) { return a.f
 
 func (a *recordingAgents) Rosters() map[string]fleet.Roster { return a.rosters }
 
-func (a *recordingAgents) SearchRecords(_ context.Context, node string, _ *agentpb.SearchRecordsRequest) (*agentpb.SearchRecordsReply, error) {
+func (a *recordingAgents) SearchRecords(
+	_ context.Context, node string, _ *agentpb.SearchRecordsRequest,
+) (*agentpb.SearchRecordsReply, error) {
 	_, err := a.Status(node)
 	if err != nil {
 		return nil, err

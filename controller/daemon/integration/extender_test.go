@@ -39,15 +39,20 @@ import (
 func crowded(w *world, change ...func(*v1alpha1.NodePool)) *corev1.Pod {
 	pooled(w, change...)
 	w.measured("core", 5000, 5001)
-	require.NoError(w, w.kube.Create(w.Context(), &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "data"}}))
+	require.NoError(w,
+		w.kube.Create(w.Context(), &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "data"}}))
 	pod := fixture.Pod(7)
-	pod.Spec.NodeName, pod.Status = "", corev1.PodStatus{Phase: corev1.PodPending}
+	pod.Spec.NodeName = ""
+	pod.Status = corev1.PodStatus{Phase: corev1.PodPending}
 	pod.Spec.Volumes = []corev1.Volume{{Name: "settings"}, claimed("data")}
 	return pod
 }
 
 func claimed(name string) corev1.Volume {
-	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name}}}
+	return corev1.Volume{
+		Name:         name,
+		VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name}},
+	}
 }
 
 func synced() bool { return true }
@@ -87,7 +92,9 @@ func TestANewInstanceStopsAtTheBlueLine(t *testing.T) {
 	w.requireOpen(pod, "n1", false, "also where it is the last one")
 	require.InDelta(t, 1, w.series("extender_answers_total", "stopped").GetCounter().GetValue(), 0)
 
-	pod.Spec.Containers[0].Resources = corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("2Gi")}}
+	pod.Spec.Containers[0].Resources = corev1.ResourceRequirements{
+		Requests: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("2Gi")},
+	}
 	_, closed = w.open(pod, "n0")
 	require.Contains(t, closed["n0"], "blue threshold for memory (70 %)", "without a limit its request counts")
 }
@@ -103,7 +110,9 @@ func TestExistingInstanceMayExceedTheBlueThreshold(t *testing.T) {
 		"it is restored from a snapshot": func(w *world, pod *corev1.Pod) {
 			require.NoError(w, w.kube.Create(w.Context(), &corev1.PersistentVolumeClaim{
 				ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "copy"},
-				Spec:       corev1.PersistentVolumeClaimSpec{DataSourceRef: &corev1.TypedObjectReference{Kind: "VolumeSnapshot", Name: "last-night"}},
+				Spec: corev1.PersistentVolumeClaimSpec{
+					DataSourceRef: &corev1.TypedObjectReference{Kind: "VolumeSnapshot", Name: "last-night"},
+				},
 			}))
 			pod.Spec.Volumes = []corev1.Volume{claimed("copy")}
 		},
@@ -142,7 +151,9 @@ func TestAnInstanceCountsOnceFromWhenItHasItsNode(t *testing.T) {
 	pod := crowded(w)
 	w.requireOpen(pod, "n0", true, "pg-0, which the agent knows, is in what it has measured")
 	coming := fixture.Pod(8)
-	coming.Spec.NodeName, coming.Status, coming.Labels = "n0", corev1.PodStatus{Phase: corev1.PodPending}, nil
+	coming.Spec.NodeName = "n0"
+	coming.Status = corev1.PodStatus{Phase: corev1.PodPending}
+	coming.Labels = nil
 	kept, err := wiring.Strip(coming)
 	require.NoError(t, err)
 	coming = kept.(*corev1.Pod)
@@ -161,7 +172,9 @@ func TestAnInstanceCountsWhilePodsAreEvictedForIt(t *testing.T) {
 	w := newWorld(t)
 	pod := crowded(w)
 	first := pod.DeepCopy()
-	first.Name, first.UID, first.Status.NominatedNodeName = "first", "first", "n0"
+	first.Name = "first"
+	first.UID = "first"
+	first.Status.NominatedNodeName = "n0"
 	kept, err := wiring.Strip(first)
 	require.NoError(t, err)
 	require.NoError(t, w.kube.Create(t.Context(), kept.(*corev1.Pod)))
@@ -171,8 +184,10 @@ func TestAnInstanceCountsWhilePodsAreEvictedForIt(t *testing.T) {
 
 func TestPoolFiltersUnadmittedPods(t *testing.T) {
 	for want, admits := range map[string]v1alpha1.PoolAdmission{
-		"node(s) of NodePool core do not admit this pod (postgresql)":          {Engines: []v1alpha1.Engine{"mysql"}},
-		"node(s) of NodePool core do not admit this pod (labels do not match)": {PodSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"plane": "data"}}},
+		"node(s) of NodePool core do not admit this pod (postgresql)": {Engines: []v1alpha1.Engine{"mysql"}},
+		"node(s) of NodePool core do not admit this pod (labels do not match)": {
+			PodSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"plane": "data"}},
+		},
 		"": {Engines: []v1alpha1.Engine{"postgresql"}, PodSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "pg"}}},
 	} {
 		w := newWorld(t)
@@ -193,7 +208,8 @@ func TestNoPreemptionOnFilteredNodes(t *testing.T) {
 
 func TestExtenderDefersToTheSchedulerOnErrors(t *testing.T) {
 	w := newWorld(t)
-	pod, ready := crowded(w), false
+	pod := crowded(w)
+	ready := false
 	x := w.r.Extender.Handler(func() bool { return ready })
 	ask := func(q any) *httptest.ResponseRecorder {
 		body, err := json.Marshal(q)
@@ -217,24 +233,33 @@ func TestExtenderDefersToTheSchedulerOnErrors(t *testing.T) {
 func selfSigned(t *testing.T, dir string) *tls.Config {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
-	template := &x509.Certificate{DNSNames: []string{nodepool.ExtenderService}, NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true}
+	template := &x509.Certificate{
+		DNSNames:              []string{nodepool.ExtenderService},
+		NotAfter:              time.Now().Add(time.Hour),
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+	}
 	template.Subject.CommonName = nodepool.ExtenderService
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	require.NoError(t, err)
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	require.NoError(t, err)
 	for name, block := range map[string]*pem.Block{
-		"tls.crt": {Type: "CERTIFICATE", Bytes: certificate}, "ca.crt": {Type: "CERTIFICATE", Bytes: certificate}, "tls.key": {Type: "PRIVATE KEY", Bytes: private},
+		"tls.crt": {Type: "CERTIFICATE", Bytes: certificate},
+		"ca.crt":  {Type: "CERTIFICATE", Bytes: certificate},
+		"tls.key": {Type: "PRIVATE KEY", Bytes: private},
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), pem.EncodeToMemory(block), 0o600))
 	}
+
 	pair, roots, err := transport.LoadCertificates(dir)
 	require.NoError(t, err)
 	return &tls.Config{ServerName: nodepool.ExtenderService, RootCAs: roots, Certificates: []tls.Certificate{pair}}
 }
 
 func TestOnlyTheSchedulerReachesTheLeadersExtender(t *testing.T) {
-	w, dir := newWorld(t), t.TempDir()
+	w := newWorld(t)
+	dir := t.TempDir()
 	w.fresh(func(d *wiring.Dependencies) { d.ExtenderPort = 9755 })
 	_, err := daemon.ListenExtender("127.0.0.1:0", "")
 	require.ErrorContains(t, err, "-tls-dir")
@@ -252,7 +277,8 @@ func TestOnlyTheSchedulerReachesTheLeadersExtender(t *testing.T) {
 	}()
 	ask := func(c *tls.Config) error {
 		scheduler := http.Client{Transport: &http.Transport{TLSClientConfig: c, DisableKeepAlives: true}}
-		r, err := scheduler.Post("https://"+l.Addr().String()+"/filter", "application/json", bytes.NewReader([]byte(`{"Pod": {}, "NodeNames": []}`)))
+		r, err := scheduler.Post("https://"+l.Addr().String()+"/filter", "application/json",
+			bytes.NewReader([]byte(`{"Pod": {}, "NodeNames": []}`)))
 		if err != nil {
 			return err
 		}
@@ -265,7 +291,10 @@ func TestOnlyTheSchedulerReachesTheLeadersExtender(t *testing.T) {
 	require.NoError(t, ask(second), "new files are used without a restart")
 	require.Error(t, ask(&tls.Config{ServerName: nodepool.ExtenderService, RootCAs: second.RootCAs, Certificates: first.Certificates}))
 
-	require.NoError(t, w.kube.Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: w.r.Identity}, Status: corev1.PodStatus{PodIP: "10.0.0.7"}}))
+	require.NoError(t, w.kube.Create(t.Context(), &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: w.r.Identity},
+		Status:     corev1.PodStatus{PodIP: "10.0.0.7"},
+	}))
 	_, err = w.r.reconcile(t.Context(), key{kind: kindExtender})
 	require.NoError(t, err)
 	var s discoveryv1.EndpointSlice

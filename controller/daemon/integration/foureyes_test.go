@@ -15,7 +15,8 @@ import (
 func fourEyesWorld(t *testing.T) *world {
 	w := newWorld(t)
 	w.changePolicy(func(s *v1alpha1.DatabasePolicySpec) {
-		s.Chaos.FourEyes, s.Resize = true, &v1alpha1.ResizeDefaults{FourEyes: true}
+		s.Chaos.FourEyes = true
+		s.Resize = &v1alpha1.ResizeDefaults{FourEyes: true}
 	})
 	return w
 }
@@ -91,7 +92,8 @@ func TestFourEyesWorkflow(t *testing.T) {
 		}
 
 		e := w.born()["payday.go.slow"]
-		e.UID, e.CreationTimestamp = experimentUID, metav1.NewTime(w.clock)
+		e.UID = experimentUID
+		e.CreationTimestamp = metav1.NewTime(w.clock)
 		w.update(e)
 		require.Equal(t, test.want, w.phase(e.Name), test)
 		if test.want == v1alpha1.ExperimentRefused {
@@ -152,7 +154,10 @@ func TestApprovalCoversOnlyWhatWasApproved(t *testing.T) {
 			w := fourEyesWorld(t)
 			k := newKubelets(w)
 			set := func(s settings) func(*v1alpha1.InstanceResize) {
-				return func(z *v1alpha1.InstanceResize) { z.Spec.Suspend, z.Spec.IgnoreWindows = s.suspend, s.ignoreWindows }
+				return func(z *v1alpha1.InstanceResize) {
+					z.Spec.Suspend = s.suspend
+					z.Spec.IgnoreWindows = s.ignoreWindows
+				}
 			}
 			w.newResize(set(test.approved))
 			w.submit("alice", nil, w.resized("grow"))
@@ -160,6 +165,7 @@ func TestApprovalCoversOnlyWhatWasApproved(t *testing.T) {
 			for _, s := range test.later {
 				changeAs(w, user, w.resized("grow"), set(s))
 			}
+
 			w.fresh()
 			z := w.turnsOf("grow")
 			require.Equal(t, test.starts, len(k.order) > 0, name)
@@ -197,6 +203,7 @@ func TestWidenedWorkflowWaitsForANewApproval(t *testing.T) {
 		require.Empty(t, w.born())
 		changeAs(w, user, o, func(o *v1alpha1.ChaosWorkflow) { o.Spec.Reapproved = append(o.Spec.Reapproved, "look") })
 	}
+
 	o, _ = w.march()
 	require.Equal(t, "carol", o.Status.Steps[0].ApprovedBy)
 	require.Len(t, w.born(), 1)
@@ -209,14 +216,17 @@ func TestNamesThatAreOnlyInTheStatusSurviveAnUpgrade(t *testing.T) {
 		w.newResize()
 		w.submit("alice", nil, w.resized("grow"))
 		z := w.turnsOf("grow")
-		z.Annotations, z.Spec.Approved, z.Spec.IgnoreWindows = nil, []string{"pg-1"}, widened
+		z.Annotations = nil
+		z.Spec.Approved = []string{"pg-1"}
+		z.Spec.IgnoreWindows = widened
 		w.update(z)
 		z.Status.Targets[0].ApprovedBy = "bob"
 		require.NoError(t, w.kube.Status().Update(t.Context(), z))
 		w.fresh()
 		require.Equal(t, next, w.turnsOf("grow").Status.Next)
 		changeAs(w, "carol", w.resized("grow"), func(z *v1alpha1.InstanceResize) {
-			z.Spec.Approved, z.Spec.Reapproved = []string{"pg-0", "pg-1", "pg-2"}, []string{"pg-1"}
+			z.Spec.Approved = []string{"pg-0", "pg-1", "pg-2"}
+			z.Spec.Reapproved = []string{"pg-1"}
 		})
 		require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
 	}

@@ -137,7 +137,8 @@ func TestAnAdmissionThatIsOvertakenDuringAListChecksAgain(t *testing.T) {
 
 	z := w.resized("grow")
 	require.False(t, lifecycle.ResizeInProgress(z))
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonWaiting, "waiting for experiment")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonWaiting,
+		"waiting for experiment")
 }
 
 // readCount counts requests, and the objects in their replies.

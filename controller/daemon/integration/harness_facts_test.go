@@ -53,7 +53,9 @@ func (a *fakeAgents) CheckCrashLoss(_ context.Context, node string, r *agentpb.C
 	})
 }
 
-func (a *fakeAgents) WatchPromotion(_ context.Context, node string, _ *agentpb.WatchPromotionRequest) (*agentpb.WatchPromotionReply, error) {
+func (a *fakeAgents) WatchPromotion(
+	_ context.Context, node string, _ *agentpb.WatchPromotionRequest,
+) (*agentpb.WatchPromotionReply, error) {
 	return fact(a, node, func() *agentpb.WatchPromotionReply { return &agentpb.WatchPromotionReply{} })
 }
 

@@ -49,14 +49,17 @@ func statusTaken(o client.Object) error {
 	if err != nil || judge == nil {
 		return err
 	}
+
 	b, err := json.Marshal(o)
 	if err != nil {
 		return err
 	}
+
 	var is struct{ Status map[string]any }
 	if err := json.Unmarshal(b, &is); err != nil {
 		return err
 	}
+
 	var errs []error
 	for _, e := range validation.ValidateCustomResource(nil, is.Status, judge) {
 		if e.BadValue != "null" { // a list that a test has left out

@@ -80,15 +80,19 @@ func newWorld(t *testing.T) *world {
 	for i := range 3 {
 		objects = append(objects, fixture.Pod(i))
 	}
+
 	// The default tracker computes managed fields on each write, which is slow and which the controller never reads.
 	scheme := wiring.NewScheme()
 	tracker := clienttesting.NewObjectTracker(scheme, serializer.NewCodecFactory(scheme).UniversalDecoder())
 	w.kube = fixture.NewClientBuilder(scheme).WithObjectTracker(tracker).WithRESTMapper(w.mapper).
-		WithStatusSubresource(&v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.InstanceResize{}, &v1alpha1.ChaosSchedule{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.MooringConfig{}, &v1alpha1.NodePool{}).
+		WithStatusSubresource(&v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.InstanceResize{},
+			&v1alpha1.ChaosSchedule{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.MooringConfig{}, &v1alpha1.NodePool{}).
 		WithIndex(&corev1.Pod{}, kube.PodsByAddress, kube.AddressBlocksOf).
-		WithIndex(&corev1.Pod{}, kube.PodsByNode, wiring.NodeOf).WithIndex(&corev1.Pod{}, nodepool.PodsByDestination, nodepool.Destination).WithObjects(objects...).
+		WithIndex(&corev1.Pod{}, kube.PodsByNode, wiring.NodeOf).WithIndex(&corev1.Pod{}, nodepool.PodsByDestination,
+		nodepool.Destination).WithObjects(objects...).
 		WithInterceptorFuncs(interceptor.Funcs{
-			SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+			SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch,
+				opts ...client.SubResourcePatchOption) error {
 				if err := statusTaken(o); sub == "status" && err != nil {
 					return err
 				}
@@ -150,11 +154,16 @@ func (w *world) fresh(change ...func(*wiring.Dependencies)) {
 		Registry: w.registry, Log: slog.New(slog.DiscardHandler), Identity: "mooring-controller-1",
 		Now:       func() time.Time { return w.clock },
 		Endpoints: func(all []fleet.Endpoint) { w.ends = all },
-		Place:     inventory.AgentLocation{Namespace: "mooring-system", Selector: labels.SelectorFromSet(labels.Set{"app.kubernetes.io/name": "mooring-agent"}), Port: 9751},
+		Place: inventory.AgentLocation{
+			Namespace: "mooring-system",
+			Selector:  labels.SelectorFromSet(labels.Set{"app.kubernetes.io/name": "mooring-agent"}),
+			Port:      9751,
+		},
 	}
 	for _, c := range change {
 		c(&d)
 	}
+
 	r := wiring.New(d)
 	w.r = reconcilers{r, answers.New(answers.Dependencies{
 		Kube: d.Kube, Statuses: d.Agents, Inventory: r.Inventory, Clusters: r.Clusters, Trends: r.Trends, Liveness: r.Liveness,
@@ -297,10 +306,18 @@ func newFakeAgents(w *world) *fakeAgents {
 	for i := range 3 {
 		a.nodes[fmt.Sprintf("n%d", i)] = &fakeNode{session: 1, reply: &agentpb.StatusReply{
 			ProtocolVersion: 2, NodeName: fmt.Sprintf("n%d", i), KubeletBypass: &agentpb.KubeletBypass{},
-			Capabilities: []*agentpb.Capability{{Name: "net-delay", Ok: true}, {Name: "net-loss", Ok: true}, {Name: "io-error", Ok: true}, {Name: "freeze", Ok: true}, {Name: "process-kill", Ok: true}},
+			Capabilities: []*agentpb.Capability{
+				{Name: "net-delay", Ok: true}, {Name: "net-loss", Ok: true}, {Name: "io-error", Ok: true}, {Name: "freeze", Ok: true},
+				{Name: "process-kill", Ok: true},
+			},
 			Instances: []*agentpb.Instance{{
-				Id: fmt.Sprintf("db/pg-%d/server", i), Pod: fmt.Sprintf("pg-%d", i), Namespace: "db", Container: "server",
-				PodUid: fmt.Sprintf(fixture.PodUID, i), Policy: "db/pg", Resources: &agentpb.Resources{CpuMillicores: 1000, MemoryLimitBytes: 1 << 30},
+				Id:         fmt.Sprintf("db/pg-%d/server", i),
+				Pod:        fmt.Sprintf("pg-%d", i),
+				Namespace:  "db",
+				Container:  "server",
+				PodUid:     fmt.Sprintf(fixture.PodUID, i),
+				Policy:     "db/pg",
+				Resources:  &agentpb.Resources{CpuMillicores: 1000, MemoryLimitBytes: 1 << 30},
 				Configured: configuredAs(i),
 			}},
 		}}
@@ -326,6 +343,7 @@ func (a *fakeAgents) Status(node string) (fleet.Status, error) {
 	if n.err != nil {
 		return fleet.Status{}, n.err
 	}
+
 	r := proto.Clone(n.reply).(*agentpb.StatusReply)
 	r.Time = timestamppb.New(a.w.clock)
 	return fleet.Status{Reply: r, At: a.w.clock, Session: n.session, Ahead: n.ahead}, nil
@@ -337,6 +355,7 @@ func (a *fakeAgents) Apply(_ context.Context, node string, session uint64, r *ag
 	if a.race != nil {
 		a.race()
 	}
+
 	n := a.nodes[node]
 	what := "fault"
 	switch {
@@ -357,9 +376,11 @@ func (a *fakeAgents) Apply(_ context.Context, node string, session uint64, r *ag
 	case r.GetPlacement() != nil:
 		what = "move"
 	}
+
 	if r.GetDryRun() {
 		what += "?"
 	}
+
 	a.calls = append(a.calls, what+" "+node)
 	if n == nil {
 		return nil, &fleet.Error{Node: node, Reason: fleet.Missing}
@@ -370,11 +391,13 @@ func (a *fakeAgents) Apply(_ context.Context, node string, session uint64, r *ag
 	if session != 0 && session != n.session {
 		return nil, &fleet.Error{Node: node, Reason: fleet.Replaced}
 	}
+
 	if a.hook != nil {
 		if err := a.hook(node, r); err != nil {
 			return nil, err
 		}
 	}
+
 	reply, err := a.carryOut(n, r)
 	if err == nil && a.late != nil {
 		if err := a.late(node, r); err != nil {
@@ -410,6 +433,7 @@ func (a *fakeAgents) Reach(_ context.Context, node string, r *agentpb.ReachReque
 	if a.witness != nil {
 		return a.witness(r), nil
 	}
+
 	ok, err := a.reach(node, r.GetAddress())
 	if !ok {
 		return &agentpb.ReachReply{Outcome: agentpb.ReachRefused, Error: "connection refused"}, err
@@ -461,7 +485,10 @@ func (a *fakeAgents) carryOut(n *fakeNode, r *agentpb.ApplyRequest) (*agentpb.Ap
 			n.reply.Faults = append(n.reply.Faults, f)
 		}
 		if k, err := chaos.Find(f.Kind); err == nil && !r.GetDryRun() && !k.Recoverable() {
-			f.Phase, f.Reason, f.Hits, f.Ended = "ended", lifecycle.EndDone, 1, f.Started
+			f.Phase = "ended"
+			f.Reason = lifecycle.EndDone
+			f.Hits = 1
+			f.Ended = f.Started
 		}
 	}
 	return &agentpb.ApplyReply{Fault: proto.Clone(f).(*agentpb.Fault), Changes: []string{"netem delay 300ms"}}, nil
@@ -470,7 +497,10 @@ func (a *fakeAgents) carryOut(n *fakeNode, r *agentpb.ApplyRequest) (*agentpb.Ap
 // endFault ends a fault as an agent does that finds everything in order.
 func (a *fakeAgents) endFault(f *agentpb.Fault, reason string) {
 	if f.Phase == "active" {
-		f.Phase, f.Reason, f.Verified, f.Ended = "ended", reason, true, timestamppb.New(a.w.clock)
+		f.Phase = "ended"
+		f.Reason = reason
+		f.Verified = true
+		f.Ended = timestamppb.New(a.w.clock)
 	}
 }
 
@@ -520,6 +550,7 @@ func (a *fakeAgents) fit(n *fakeNode, r *agentpb.ApplyRequest) (*agentpb.ApplyRe
 	if f.CacheBytes != nil && n.cache == 0 {
 		return nil, status.Error(codes.FailedPrecondition, "nothing says how to log in to it")
 	}
+
 	done := r.GetDryRun()
 	if !done {
 		n.slow--
@@ -530,5 +561,8 @@ func (a *fakeAgents) fit(n *fakeNode, r *agentpb.ApplyRequest) (*agentpb.ApplyRe
 			}
 		}
 	}
-	return &agentpb.ApplyReply{Fitting: &agentpb.Fitting{Done: done, Step: "page cache is taken back", CacheBytes: n.cache, ChecksCache: true}}, nil
+
+	return &agentpb.ApplyReply{
+		Fitting: &agentpb.Fitting{Done: done, Step: "page cache is taken back", CacheBytes: n.cache, ChecksCache: true},
+	}, nil
 }

@@ -17,9 +17,11 @@ import (
 
 // graded sets the grade and limits of the policy, and returns its next status.
 func (w *world) graded(grade v1alpha1.Grade, limits *v1alpha1.IOLimits) v1alpha1.DatabasePolicyStatus {
-	k, p := key{kindPolicy, "db", "pg"}, &v1alpha1.DatabasePolicy{}
+	k := key{kindPolicy, "db", "pg"}
+	p := &v1alpha1.DatabasePolicy{}
 	require.NoError(w, w.kube.Get(w.Context(), k.object(), p))
-	p.Spec.Grade, p.Spec.Limits = grade, limits
+	p.Spec.Grade = grade
+	p.Spec.Limits = limits
 	w.update(p)
 	_, err := w.r.reconcile(w.Context(), k)
 	require.NoError(w, err)
@@ -52,8 +54,13 @@ func TestAPoolGrantsGradesAndTheKillSwitchEndsThrottling(t *testing.T) {
 }
 
 func TestIsolationInTheStatus(t *testing.T) {
-	const isolated, yes, no = v1alpha1.ConditionIsolated, metav1.ConditionTrue, metav1.ConditionFalse
-	w, limits := newWorld(t), &v1alpha1.IOLimits{Egress: "1Mi"}
+	const (
+		isolated = v1alpha1.ConditionIsolated
+		yes      = metav1.ConditionTrue
+		no       = metav1.ConditionFalse
+	)
+	w := newWorld(t)
+	limits := &v1alpha1.IOLimits{Egress: "1Mi"}
 	pooled(w, isolating())
 	requireCondition(t, w.graded("", limits).Conditions, isolated, no, "NotToldYet", "pg-0")
 	w.tellNodes()
@@ -63,7 +70,8 @@ func TestIsolationInTheStatus(t *testing.T) {
 		{Name: "egress", PerSecond: 1 << 20, Applied: true, AtLimit: durationpb.New(time.Minute)},
 	}}
 	for _, n := range w.agents.nodes {
-		n.reply.IsolationPool, n.reply.Instances[0].Isolation = "core", is
+		n.reply.IsolationPool = "core"
+		n.reply.Instances[0].Isolation = is
 		require.Equal(t, agentpb.CapsUID, n.reply.Stoppable()[0].GetUid())
 	}
 	st := w.graded("", limits)
@@ -90,12 +98,21 @@ func TestOnlyThePoolsEventsNameANeighbor(t *testing.T) {
 	} {
 		reply := w.agents.nodes["n0"].reply
 		reply.Instances[0].Isolation = &agentpb.Isolation{Neighbors: []*agentpb.NoisyNeighbor{
-			{Resource: "disk", Pod: "batch/export", Evidence: "usage", Action: "grade", Capped: step.capped, Suspected: step.suspected, Until: step.until},
+			{
+				Resource:  "disk",
+				Pod:       "batch/export",
+				Evidence:  "usage",
+				Action:    "grade",
+				Capped:    step.capped,
+				Suspected: step.suspected,
+				Until:     step.until,
+			},
 		}}
 		w.tellNodes()
 		w.tellNodes()
 		require.Len(t, w.events.Events, 2)
-		victim, pool := <-w.events.Events, <-w.events.Events
+		victim := <-w.events.Events
+		pool := <-w.events.Events
 		require.Contains(t, victim, step.reason+" another pod")
 		require.NotRegexp(t, "batch|export|usage|grade", victim)
 		require.Contains(t, pool, step.reason+" pod batch/export")
@@ -146,6 +163,7 @@ func TestTheExtenderRanksByClusterAndWeeklyPeak(t *testing.T) {
 	for node, hour := range map[string]int{"day": 12, "night": 2} {
 		w.agents.nodes[node] = &fakeNode{reply: &agentpb.StatusReply{Instances: []*agentpb.Instance{{WeeklyMillicores: busyAt(hour)}}}}
 	}
+
 	scores := func() (all []int64) {
 		var list extenderv1.HostPriorityList
 		w.extend("/prioritize", &list, &extenderv1.ExtenderArgs{Pod: pod, NodeNames: &[]string{"n0", "day", "night"}})

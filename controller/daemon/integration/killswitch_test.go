@@ -35,7 +35,9 @@ func (w *world) agentPods() {
 	w.Helper()
 	for i := range 3 {
 		pod := fixture.Pod(i)
-		pod.Namespace, pod.Name, pod.UID = "mooring-system", "agent-"+pod.Spec.NodeName, types.UID("agent-"+pod.Spec.NodeName)
+		pod.Namespace = "mooring-system"
+		pod.Name = "agent-" + pod.Spec.NodeName
+		pod.UID = types.UID("agent-" + pod.Spec.NodeName)
 		pod.Labels = map[string]string{"app.kubernetes.io/name": "mooring-agent"}
 		require.NoError(w, w.kube.Create(w.Context(), pod))
 	}
@@ -64,7 +66,8 @@ func TestTheKillSwitchEndsEveryFault(t *testing.T) {
 	w.chaos("lag")
 	// Somebody has begun another on a node itself.
 	n := w.agents.nodes["n0"]
-	n.reply.Faults = append(n.reply.Faults, &agentpb.Fault{Uid: "by-hand", Kind: "freeze", Instance: "db/pg-0/server", Phase: "active", Started: timestamppb.New(w.clock)})
+	n.reply.Faults = append(n.reply.Faults,
+		&agentpb.Fault{Uid: "by-hand", Kind: "freeze", Instance: "db/pg-0/server", Phase: "active", Started: timestamppb.New(w.clock)})
 	require.Len(t, w.agents.inForce(), 2)
 
 	c := w.configObject()
@@ -76,7 +79,8 @@ func TestTheKillSwitchEndsEveryFault(t *testing.T) {
 	w.chaos("lag")
 	require.Equal(t, v1alpha1.ExperimentAborted, w.lag().Status.Phase)
 	require.Equal(t, haltAgain, w.config())
-	requireCondition(t, w.configObject().Status.Conditions, v1alpha1.Halted, metav1.ConditionTrue, lifecycle.ReasonHalted, "no fault is active")
+	requireCondition(t, w.configObject().Status.Conditions, v1alpha1.Halted, metav1.ConditionTrue, lifecycle.ReasonHalted,
+		"no fault is active")
 
 	// One that is begun on a node while the switch is on is ended, too.
 	n.reply.Faults = append(n.reply.Faults, &agentpb.Fault{Uid: "by-hand-2", Kind: "freeze", Phase: "active"})
@@ -95,7 +99,8 @@ func TestKillSwitchRejectsNewExperiments(t *testing.T) {
 		}
 		w.chaos("lag")
 		require.Equal(t, v1alpha1.ExperimentRefused, w.lag().Status.Phase)
-		requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, lifecycle.ReasonHalted, "spec.chaos.halt")
+		requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, lifecycle.ReasonHalted,
+			"spec.chaos.halt")
 	}
 }
 
@@ -104,7 +109,8 @@ func TestTheKillSwitchAndAgentsThatCannotBeAsked(t *testing.T) {
 	w.configured(v1alpha1.ChaosConfig{Halt: true})
 	w.agents.nodes["n2"].err = &fleet.Error{Node: "n2", Reason: fleet.Unreachable}
 	w.config()
-	requireCondition(t, w.configObject().Status.Conditions, v1alpha1.Halted, metav1.ConditionUnknown, "AgentsSilent", "1 nodes are unreachable, and faults there expire automatically: n2")
+	requireCondition(t, w.configObject().Status.Conditions, v1alpha1.Halted, metav1.ConditionUnknown, "AgentsSilent",
+		"1 nodes are unreachable, and faults there expire automatically: n2")
 }
 
 func TestKillSwitchWorksDespiteWriteErrors(t *testing.T) {
@@ -211,12 +217,17 @@ func TestTheKillSwitchWaitsForNoAgentThatHangs(t *testing.T) {
 	force := []*agentpb.Fault{{Uid: "by-hand", Kind: "freeze", Phase: "active"}}
 	for i := range 200 {
 		node := fmt.Sprintf("a%d", i) // they come before n0
-		a.hung[node], a.nodes[node] = true, &fakeNode{reply: &agentpb.StatusReply{Faults: force}}
+		a.hung[node] = true
+		a.nodes[node] = &fakeNode{reply: &agentpb.StatusReply{Faults: force}}
 		pod := fixture.Pod(0)
-		pod.Namespace, pod.Name, pod.UID, pod.Spec.NodeName = "mooring-system", "agent-"+node, types.UID("agent-"+node), node
+		pod.Namespace = "mooring-system"
+		pod.Name = "agent-" + node
+		pod.UID = types.UID("agent-" + node)
+		pod.Spec.NodeName = node
 		pod.Labels = map[string]string{"app.kubernetes.io/name": "mooring-agent"}
 		require.NoError(t, w.kube.Create(t.Context(), pod))
 	}
+
 	a.nodes["n0"].reply.Faults = []*agentpb.Fault{{Uid: "by-hand", Kind: "freeze", Phase: "active"}}
 	w.config()
 	require.Empty(t, w.agents.inForce())
@@ -245,7 +256,9 @@ func (a *patient) Apply(ctx context.Context, node string, session uint64, r *age
 func TestTheKillSwitchEndsTheFaultsOfANodeTogether(t *testing.T) {
 	w := newWorld(t)
 	w.configured(v1alpha1.ChaosConfig{Halt: true})
-	w.agents.nodes["n0"].reply.Faults = []*agentpb.Fault{{Uid: "a", Kind: "dns-delay", Phase: "active"}, {Uid: "b", Kind: "dns-delay", Phase: "active"}}
+	w.agents.nodes["n0"].reply.Faults = []*agentpb.Fault{
+		{Uid: "a", Kind: "dns-delay", Phase: "active"}, {Uid: "b", Kind: "dns-delay", Phase: "active"},
+	}
 	a := &patient{fakeAgents: w.agents}
 	a.all.Add(2)
 	w.fresh(func(d *wiring.Dependencies) { d.Agents = a })
@@ -259,15 +272,28 @@ func TestClusterWideLimits(t *testing.T) {
 		config       v1alpha1.ChaosConfig
 		reason, says string // empty: it begins
 	}{
-		"nothing":              {v1alpha1.ChaosConfig{}, "", ""},
-		"the kill switch":      {v1alpha1.ChaosConfig{Halt: true}, lifecycle.ReasonHalted, "spec.chaos.halt"},
-		"the namespace":        {v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Namespaces: []string{"db"}}}}, "", ""},
-		"its beginning":        {v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Namespaces: []string{"x"}}, {Namespaces: []string{"d*"}}}}, "", ""},
-		"another namespace":    {v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Namespaces: []string{"d", "db-2"}}}}, "NotAllowed", `networkDelay in namespace "db"`},
-		"the fault":            {v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Faults: []string{"freeze", "networkDelay"}}}}, "", ""},
-		"another fault":        {v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Faults: []string{"freeze"}}}}, "NotAllowed", "networkDelay"},
-		"each in another rule": {v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Faults: []string{"freeze"}, Namespaces: []string{"db"}}, {Faults: []string{"networkDelay"}, Namespaces: []string{"x"}}}}, "NotAllowed", "networkDelay"},
-		"one at a time":        {v1alpha1.ChaosConfig{MaxActive: &one}, "", ""},
+		"nothing":         {v1alpha1.ChaosConfig{}, "", ""},
+		"the kill switch": {v1alpha1.ChaosConfig{Halt: true}, lifecycle.ReasonHalted, "spec.chaos.halt"},
+		"the namespace":   {v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Namespaces: []string{"db"}}}}, "", ""},
+		"its beginning": {
+			v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Namespaces: []string{"x"}}, {Namespaces: []string{"d*"}}}}, "", "",
+		},
+		"another namespace": {
+			v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Namespaces: []string{"d", "db-2"}}}}, "NotAllowed",
+			`networkDelay in namespace "db"`,
+		},
+		"the fault": {v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Faults: []string{"freeze", "networkDelay"}}}}, "", ""},
+		"another fault": {
+			v1alpha1.ChaosConfig{Allow: []v1alpha1.ChaosRule{{Faults: []string{"freeze"}}}}, "NotAllowed", "networkDelay",
+		},
+		"each in another rule": {
+			v1alpha1.ChaosConfig{
+				Allow: []v1alpha1.ChaosRule{
+					{Faults: []string{"freeze"}, Namespaces: []string{"db"}}, {Faults: []string{"networkDelay"}, Namespaces: []string{"x"}},
+				},
+			}, "NotAllowed", "networkDelay",
+		},
+		"one at a time": {v1alpha1.ChaosConfig{MaxActive: &one}, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)

@@ -31,7 +31,10 @@ func returns(w *world, after time.Duration) {
 // the moment in which one comes back.
 func TestStaleRequestsDoNotStartAfterAnOutage(t *testing.T) {
 	t.Run("an experiment", func(t *testing.T) {
-		for after, phase := range map[time.Duration]v1alpha1.ExperimentPhase{faultspec.LateStart: v1alpha1.ExperimentActive, weekend: v1alpha1.ExperimentRefused} {
+		for after, phase := range map[time.Duration]v1alpha1.ExperimentPhase{
+			faultspec.LateStart: v1alpha1.ExperimentActive,
+			weekend:             v1alpha1.ExperimentRefused,
+		} {
 			w := newWorld(t)
 			w.experiment()
 			returns(w, after)
@@ -43,36 +46,48 @@ func TestStaleRequestsDoNotStartAfterAnOutage(t *testing.T) {
 		}
 	})
 	t.Run("an experiment that waited when the last controller went", func(t *testing.T) {
-		for after, phase := range map[time.Duration]v1alpha1.ExperimentPhase{time.Hour: v1alpha1.ExperimentActive, weekend: v1alpha1.ExperimentRefused} {
+		for after, phase := range map[time.Duration]v1alpha1.ExperimentPhase{
+			time.Hour: v1alpha1.ExperimentActive,
+			weekend:   v1alpha1.ExperimentRefused,
+		} {
 			w := newWorld(t)
 			for _, n := range w.agents.nodes {
 				n.err = &fleet.Error{Reason: fleet.Connecting}
 			}
+
 			w.experiment(waiting("lag", 0))
 			w.chaos("lag")
 			require.Equal(t, v1alpha1.ExperimentPending, w.lag().Status.Phase)
 			for _, n := range w.agents.nodes {
 				n.err = nil
 			}
+
 			returns(w, after)
 			w.chaos("lag")
 			require.Equal(t, phase, w.lag().Status.Phase, after)
 		}
 	})
 	t.Run("an experiment that was let begin", func(t *testing.T) {
-		for after, phase := range map[time.Duration]v1alpha1.ExperimentPhase{faultspec.LateStart: v1alpha1.ExperimentActive, weekend: v1alpha1.ExperimentRefused} {
+		for after, phase := range map[time.Duration]v1alpha1.ExperimentPhase{
+			faultspec.LateStart: v1alpha1.ExperimentActive,
+			weekend:             v1alpha1.ExperimentRefused,
+		} {
 			w := suspendedWorld(t)
 			w.letBegin()
 			returns(w, after)
 			w.chaos("lag")
 			require.Equal(t, phase, w.lag().Status.Phase, after)
 			if phase == v1alpha1.ExperimentRefused {
-				requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, leader.ReasonTooLate, "during the last 63h0m0s, while no controller was running: create it again")
+				requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, leader.ReasonTooLate,
+					"during the last 63h0m0s, while no controller was running: create it again")
 			}
 		}
 	})
 	t.Run("a resize", func(t *testing.T) {
-		for after, phase := range map[time.Duration]v1alpha1.ResizePhase{faultspec.LateStart: v1alpha1.ResizeRunning, weekend: v1alpha1.ResizeRefused} {
+		for after, phase := range map[time.Duration]v1alpha1.ResizePhase{
+			faultspec.LateStart: v1alpha1.ResizeRunning,
+			weekend:             v1alpha1.ResizeRefused,
+		} {
 			w := newWorld(t)
 			newKubelets(w)
 			w.newResize()
@@ -82,7 +97,10 @@ func TestStaleRequestsDoNotStartAfterAnOutage(t *testing.T) {
 		}
 	})
 	t.Run("a workflow", func(t *testing.T) {
-		for after, phase := range map[time.Duration]v1alpha1.WorkflowPhase{faultspec.LateStart: v1alpha1.WorkflowRunning, weekend: v1alpha1.WorkflowFailed} {
+		for after, phase := range map[time.Duration]v1alpha1.WorkflowPhase{
+			faultspec.LateStart: v1alpha1.WorkflowRunning,
+			weekend:             v1alpha1.WorkflowFailed,
+		} {
 			w := newWorld(t)
 			w.workflow([]v1alpha1.WorkflowStep{{Name: "first", Run: []string{"slow"}}})
 			returns(w, after)
@@ -158,6 +176,7 @@ func TestADrillDoesNotGoOnDaysLater(t *testing.T) {
 					c.meanwhile(&o.Spec)
 					w.update(o)
 				}
+
 				before := len(w.born())
 				returns(w, away)
 				o, _ = w.march()
@@ -165,8 +184,10 @@ func TestADrillDoesNotGoOnDaysLater(t *testing.T) {
 					require.False(t, o.Status.Phase.Over(), "%+v", o.Status)
 					return
 				}
+
 				require.Equal(t, v1alpha1.WorkflowFailed, o.Status.Phase)
-				requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, leader.ReasonTooLate, "if you still need it")
+				requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, leader.ReasonTooLate,
+					"if you still need it")
 				require.Len(t, w.born(), before)
 			})
 		}

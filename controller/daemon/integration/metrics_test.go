@@ -50,7 +50,8 @@ func (w *world) scrape(name string) []*dto.Metric {
 		return n
 	}
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(wiring.NewGauges(func() client.Reader { return w.kube }, func() int { return 0 }, func() map[string]int { return nil }, without, func() time.Time { return w.expires }))
+	registry.MustRegister(wiring.NewGauges(func() client.Reader { return w.kube }, func() int { return 0 },
+		func() map[string]int { return nil }, without, func() time.Time { return w.expires }))
 	all, err := registry.Gather()
 	require.NoError(w, err)
 	for _, f := range all {
@@ -90,6 +91,7 @@ func TestMetricReportsUnconfirmedFailures(t *testing.T) {
 		require.Equal(t, []float64{0}, w.gauge("mooring_controller_dead_instances"))
 		w.after(lookTwice)
 	}
+
 	w.agents.reach = func(string, string) (bool, error) { return true, nil }
 	w.looks()
 	require.Equal(t, []float64{0}, w.gauge(name), "it lives")
@@ -125,9 +127,12 @@ func TestTheKillSwitchIsAMetric(t *testing.T) {
 
 func TestAClusterIsUnderAnExperimentOnlyAroundItsFault(t *testing.T) {
 	now := time.Now()
-	past, recent, future := kube.MicroTime(now.Add(-time.Hour)), kube.MicroTime(now.Add(-time.Second)), kube.MicroTime(now.Add(time.Hour))
+	past := kube.MicroTime(now.Add(-time.Hour))
+	recent := kube.MicroTime(now.Add(-time.Second))
+	future := kube.MicroTime(now.Add(time.Hour))
 	var e v1alpha1.ChaosExperiment
-	e.Namespace, e.Status.Targets = "db", []v1alpha1.ChaosTargetStatus{
+	e.Namespace = "db"
+	e.Status.Targets = []v1alpha1.ChaosTargetStatus{
 		{Cluster: "active", Pod: "a", StartedAt: past, Deadline: future},
 		{Cluster: "active", Pod: "next"},
 		{Cluster: "short", Pod: "b", StartedAt: recent, EndedAt: recent},
@@ -140,6 +145,7 @@ func TestAClusterIsUnderAnExperimentOnlyAroundItsFault(t *testing.T) {
 		e.Name = name
 		require.NoError(t, w.kube.Create(t.Context(), e.DeepCopy()))
 	}
+
 	require.Equal(t, []string{"db/active", "db/short"}, w.gaugeLabels("mooring_controller_cluster_under_experiment", "db_cluster"))
 	require.Equal(t, []string{"db/active", "db/short"}, w.gaugeLabels("mooring_controller_pod_under_experiment", "db_cluster"))
 	require.Equal(t, []string{"a", "b"}, w.gaugeLabels("mooring_controller_pod_under_experiment", "pod"))

@@ -21,12 +21,15 @@ import (
 
 // move is what agents do when an instance is to move for a node pool.
 func (a *fakeAgents) move(n *fakeNode, r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
-	in, p := n.reply.Instances[0], n.reply.Pool
-	if !r.GetPlacement().GetRebalance() || r.GetPodUid() != in.PodUid || len(p.GetMoves()) == 0 || p.Moves[0].To != r.GetPlacement().GetNode() {
+	in := n.reply.Instances[0]
+	p := n.reply.Pool
+	if !r.GetPlacement().GetRebalance() || r.GetPodUid() != in.PodUid || len(p.GetMoves()) == 0 ||
+		p.Moves[0].To != r.GetPlacement().GetNode() {
 		return nil, status.Error(codes.FailedPrecondition, "that would not relieve this machine any more")
 	}
 	p.Last = &agentpb.PoolMoved{Instance: in.Id, From: p.Moves[0].From, To: p.Moves[0].To, Began: timestamppb.New(a.w.clock), Moving: true}
-	in.Moving, p.Moves = true, nil
+	in.Moving = true
+	p.Moves = nil
 	return &agentpb.ApplyReply{}, nil
 }
 
@@ -50,7 +53,9 @@ func uneven(t *testing.T, rebalance v1alpha1.Rebalance) *world {
 	p.Spec.NUMA = v1alpha1.NUMASingleNode
 	w.update(p)
 	pooled(w, func(p *v1alpha1.NodePool) {
-		p.Spec.NodeSelector = metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "tier", Operator: metav1.LabelSelectorOpExists}}}
+		p.Spec.NodeSelector = metav1.LabelSelector{
+			MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "tier", Operator: metav1.LabelSelectorOpExists}},
+		}
 		p.Spec.Rebalance = rebalance
 	})
 	w.tellNodes()
@@ -59,8 +64,11 @@ func uneven(t *testing.T, rebalance v1alpha1.Rebalance) *world {
 		reply := w.agents.nodes[fmt.Sprintf("n%d", i)].reply
 		reply.Instances[0].Role = []string{"primary", "replica", "replica"}[i]
 		reply.Pool.Rebalance = rebalance == v1alpha1.RebalanceQuietHours
-		reply.Pool.Moves = []*agentpb.PoolMove{{Instance: reply.Instances[0].Id, From: 0, To: 1, Bytes: int64(3-i) << 30, Now: reply.Pool.Rebalance}}
+		reply.Pool.Moves = []*agentpb.PoolMove{
+			{Instance: reply.Instances[0].Id, From: 0, To: 1, Bytes: int64(3-i) << 30, Now: reply.Pool.Rebalance},
+		}
 	}
+
 	w.after(time.Hour)
 	return w
 }
@@ -75,11 +83,13 @@ func TestMovesAreMadeOneAfterAnotherReplicasFirst(t *testing.T) {
 			require.Equal(t, node, st.Moves[0].Node)
 			require.Equal(t, v1alpha1.MoveMoving, st.Moves[0].State)
 			require.Len(t, st.Moves, i+1)
-			requireCondition(t, st.Conditions, v1alpha1.PoolBalanced, metav1.ConditionFalse, "Moving", fmt.Sprintf(`on node %q has been moving from NUMA node 0 to 1`, node))
+			requireCondition(t, st.Conditions, v1alpha1.PoolBalanced, metav1.ConditionFalse, "Moving",
+				fmt.Sprintf(`on node %q has been moving from NUMA node 0 to 1`, node))
 			w.after(lookAgainAtPool)
 		}
 		w.arrived(node)
 	}
+
 	st := w.pool("core").Status
 	requireCondition(t, st.Conditions, v1alpha1.PoolBalanced, metav1.ConditionTrue, "Balanced")
 	require.Zero(t, st.Proposed)
@@ -103,7 +113,8 @@ func TestMoveBlockers(t *testing.T) {
 	for says, change := range map[string]func(*world){
 		"its next quiet hour begins on Monday": func(w *world) {
 			for _, n := range w.agents.nodes {
-				n.reply.Pool.Moves[0].Now, n.reply.Pool.Moves[0].NotNow = false, "its next quiet hour begins on Monday"
+				n.reply.Pool.Moves[0].Now = false
+				n.reply.Pool.Moves[0].NotNow = "its next quiet hour begins on Monday"
 			}
 		},
 		"the agent does not propose it now": func(w *world) {
@@ -114,7 +125,10 @@ func TestMoveBlockers(t *testing.T) {
 		"3 moves failed in the last 24 hours (see status.moves): rebalancing is paused until 2026-03-02 10:00 UTC": func(w *world) {
 			for i := range 3 {
 				w.agents.nodes[fmt.Sprintf("n%d", i)].reply.Pool.Last = &agentpb.PoolMoved{
-					Instance: "db/a", To: 1, Began: timestamppb.New(w.clock.Add(-time.Duration(i+1) * time.Hour)), Error: "the NUMA node is full",
+					Instance: "db/a",
+					To:       1,
+					Began:    timestamppb.New(w.clock.Add(-time.Duration(i+1) * time.Hour)),
+					Error:    "the NUMA node is full",
 				}
 			}
 		},
@@ -190,7 +204,8 @@ func TestAnAgentThatRefusesAMoveKeepsNobodyElseWaiting(t *testing.T) {
 	w.agents.nodes["n1"].err = nil
 	w.arrived("n1")
 	w.agents.nodes["n1"].reply.Pool.Last.Error = "the NUMA node is full"
-	w.agents.nodes["n0"].reply.Pool.Moves, w.agents.nodes["n2"].reply.Pool.Moves = nil, nil
+	w.agents.nodes["n0"].reply.Pool.Moves = nil
+	w.agents.nodes["n2"].reply.Pool.Moves = nil
 	m := w.pool("core").Status.Moves[0]
 	require.Equal(t, v1alpha1.MoveFailed, m.State)
 	require.Equal(t, "the NUMA node is full", m.Message)
@@ -203,8 +218,10 @@ func TestMovesWaitForAgentStatus(t *testing.T) {
 	w.pool("core")
 	// The agent's word that it moves somebody is still on its way.
 	w.after(15 * time.Second)
-	w.agents.nodes["n2"].reply.Instances[0].Moving, w.agents.nodes["n2"].reply.Pool.Last = false, nil
-	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolBalanced, metav1.ConditionFalse, "Waiting", "a move has just started")
+	w.agents.nodes["n2"].reply.Instances[0].Moving = false
+	w.agents.nodes["n2"].reply.Pool.Last = nil
+	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolBalanced, metav1.ConditionFalse, "Waiting",
+		"a move has just started")
 	require.Equal(t, 1, w.agents.called("move"))
 }
 
@@ -232,6 +249,7 @@ func TestAPoolSaysWhatClientsNoticedOfAMove(t *testing.T) {
 	for _, n := range w.agents.nodes {
 		n.reply.Pool.Moves = nil
 	}
+
 	m := w.pool("core").Status.Moves[0]
 	require.Equal(t, []crdtypes.Duration{"1.235ms", "2ms", ""}, []crdtypes.Duration{m.P99Before, m.P99During, m.P99After})
 }

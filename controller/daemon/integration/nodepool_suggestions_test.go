@@ -16,9 +16,11 @@ func TestPoolSuggestsMoveCandidates(t *testing.T) {
 	w.tellNodes()
 	in := w.agents.nodes["n0"].reply.Instances[0]
 	in.Resources = &agentpb.Resources{CpuMillicores: 3000, MemoryLimitBytes: 1 << 30}
-	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolBelowYellow, metav1.ConditionFalse, "AboveYellow", `"n0": no other node`)
+	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolBelowYellow, metav1.ConditionFalse, "AboveYellow",
+		`"n0": no other node`)
 	w.addSpare("spare") // n1 has another member of the shard
-	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolBelowYellow, metav1.ConditionFalse, "AboveYellow", `"n0": db/pg-0 could run on "spare"`)
+	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolBelowYellow, metav1.ConditionFalse, "AboveYellow",
+		`"n0": db/pg-0 could run on "spare"`)
 	w.measured("core", 2500, 2500)
 	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolBelowYellow, metav1.ConditionTrue, "BelowYellow")
 }

@@ -24,6 +24,7 @@ func pooled(w *world, change ...func(*v1alpha1.NodePool)) {
 			require.ErrorContains(w, err, "already exists")
 		}
 	}
+
 	p := &v1alpha1.NodePool{
 		ObjectMeta: metav1.ObjectMeta{Name: "core", Generation: 1},
 		Spec: v1alpha1.NodePoolSpec{
@@ -67,10 +68,12 @@ func (w *world) measured(pool string, millicores ...int64) {
 		if committed > 9000 {
 			level = "red"
 		}
-		w.agents.nodes[[]string{"n0", "n1", "n2"}[i]].reply.Pool = &agentpb.Pool{Class: "standard", NodePool: pool, Places: []*agentpb.PoolPlace{
-			{Resource: "cpu", Committed: committed, Capacity: 10000, Blue: 0.6, Yellow: 0.75, Red: 0.9, Level: level},
-			{Resource: "memory", Committed: 1 << 30, Capacity: 4 << 30, Blue: 0.7, Yellow: 0.8, Red: 0.88, Level: "free"},
-		}}
+		w.agents.nodes[[]string{"n0", "n1", "n2"}[i]].reply.Pool = &agentpb.Pool{Class: "standard",
+			NodePool: pool,
+			Places: []*agentpb.PoolPlace{
+				{Resource: "cpu", Committed: committed, Capacity: 10000, Blue: 0.6, Yellow: 0.75, Red: 0.9, Level: level},
+				{Resource: "memory", Committed: 1 << 30, Capacity: 4 << 30, Blue: 0.7, Yellow: 0.8, Red: 0.88, Level: "free"},
+			}}
 	}
 }
 
@@ -114,7 +117,8 @@ func TestAPoolsLinesReachItsNodesAndNoOther(t *testing.T) {
 	require.Nil(t, sent["n2"])
 
 	// The thresholds count as applied only when the agents report them.
-	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolApplied, metav1.ConditionFalse, "NotInForce", "has not reported usage")
+	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolApplied, metav1.ConditionFalse, "NotInForce",
+		"has not reported usage")
 	calls := w.agents.called("policy")
 	w.measured("core", 9500, 2500)
 	w.tellNodes()
@@ -130,7 +134,8 @@ func TestAPoolsLinesReachItsNodesAndNoOther(t *testing.T) {
 	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolApplied, metav1.ConditionTrue, "Applied")
 
 	pooled(w, func(p *v1alpha1.NodePool) {
-		p.Name, p.Spec.NodeSelector.MatchLabels = "mine", map[string]string{"tier": "core"}
+		p.Name = "mine"
+		p.Spec.NodeSelector.MatchLabels = map[string]string{"tier": "core"}
 	})
 	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolApplied, metav1.ConditionFalse, "Conflict", `"n0" and "mine"`)
 	w.tellNodes()
@@ -143,11 +148,16 @@ func TestAPoolThatSelectsNothingSaysSo(t *testing.T) {
 		selector metav1.LabelSelector
 		reason   string
 	}{
-		"empty":   {metav1.LabelSelector{}, "NoNodes"},
-		"nobody":  {metav1.LabelSelector{MatchLabels: map[string]string{"tier": "none"}}, "NoNodes"},
-		"invalid": {metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "tier", Operator: "Like"}}}, "InvalidSelector"},
+		"empty":  {metav1.LabelSelector{}, "NoNodes"},
+		"nobody": {metav1.LabelSelector{MatchLabels: map[string]string{"tier": "none"}}, "NoNodes"},
+		"invalid": {
+			metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "tier", Operator: "Like"}}}, "InvalidSelector",
+		},
 	} {
-		pooled(w, func(p *v1alpha1.NodePool) { p.Name, p.Spec.NodeSelector = name, row.selector })
+		pooled(w, func(p *v1alpha1.NodePool) {
+			p.Name = name
+			p.Spec.NodeSelector = row.selector
+		})
 		st := w.pool(name).Status
 		requireCondition(t, st.Conditions, v1alpha1.PoolApplied, metav1.ConditionFalse, row.reason)
 		require.Zero(t, st.Nodes)
@@ -159,10 +169,12 @@ func TestPoolListsMisplacedInstances(t *testing.T) {
 	for i, n := range []string{"n0", "n1"} {
 		w.agents.nodes[n].reply.Instances[0].Engine = []string{"postgresql", "redis"}[i]
 	}
+
 	pooled(w, func(p *v1alpha1.NodePool) {
 		p.Spec.Admits = &v1alpha1.PoolAdmission{Engines: []v1alpha1.Engine{"postgresql"}}
 	})
-	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolSeparated, metav1.ConditionFalse, "Strangers", `db/pg-1 (redis) on "n1"`)
+	requireCondition(t, w.pool("core").Status.Conditions, v1alpha1.PoolSeparated, metav1.ConditionFalse, "Strangers",
+		`db/pg-1 (redis) on "n1"`)
 	for name, row := range map[string]struct {
 		selector metav1.LabelSelector
 		status   metav1.ConditionStatus
@@ -170,10 +182,14 @@ func TestPoolListsMisplacedInstances(t *testing.T) {
 	}{
 		"all":       {metav1.LabelSelector{MatchLabels: map[string]string{"app": "pg"}}, metav1.ConditionTrue, "Separated"},
 		"primaries": {metav1.LabelSelector{MatchLabels: map[string]string{"role": "primary"}}, metav1.ConditionFalse, "Strangers"},
-		"invalid":   {metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "app", Operator: "Like"}}}, metav1.ConditionUnknown, "InvalidSelector"},
+		"invalid": {
+			metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "app", Operator: "Like"}}},
+			metav1.ConditionUnknown, "InvalidSelector",
+		},
 	} {
 		pooled(w, func(p *v1alpha1.NodePool) {
-			p.Name, p.Spec.Admits = name, &v1alpha1.PoolAdmission{PodSelector: &row.selector}
+			p.Name = name
+			p.Spec.Admits = &v1alpha1.PoolAdmission{PodSelector: &row.selector}
 		})
 		requireCondition(t, w.pool(name).Status.Conditions, v1alpha1.PoolSeparated, row.status, row.reason)
 	}
@@ -203,7 +219,8 @@ func TestAResizeAboveTheRedLineIsRefusedWithWhereThereIsRoom(t *testing.T) {
 	w.newResize()
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeRefused, z.Status.Phase)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, reasonAboveRed, "1500 MiB would fit", `capacity is available on node "spare";`, "aboveRed")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, reasonAboveRed, "1500 MiB would fit",
+		`capacity is available on node "spare";`, "aboveRed")
 	require.NotContains(t, z.Status.Conditions[0].Message, "--above-red")
 	require.Equal(t, "1Gi/1Gi", w.memory(1))
 
@@ -225,11 +242,13 @@ func TestKubeletResizeRespectsNodeCapacity(t *testing.T) {
 			return nil
 		}
 		w.newResize(func(z *v1alpha1.InstanceResize) {
-			z.Spec.Resources.Memory, z.Spec.AboveRed = new(resource.MustParse("600Gi")), aboveRed
+			z.Spec.Resources.Memory = new(resource.MustParse("600Gi"))
+			z.Spec.AboveRed = aboveRed
 		})
 		z := w.resizeAll()
 		require.Equal(t, v1alpha1.ResizeRefused, z.Status.Phase, "%+v", z.Status)
-		requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, reasonAboveNode, inventory.AgentCause(says))
+		requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, reasonAboveNode,
+			inventory.AgentCause(says))
 		require.Empty(t, k.order)
 
 		// One that had more than there is before keeps it while it gets more CPU.
@@ -254,16 +273,19 @@ func TestKubeletResizeRespectsNUMACapacity(t *testing.T) {
 			if row.lines {
 				w.measured("core", 2500, 2500, 2500)
 			}
+
 			w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
 				if r.GetAboveRed() != row.aboveRed {
 					return noRoom(agentpb.Rejection_ABOVE_RED_LINE, "it would be above its red line")
 				}
-				return noRoom(agentpb.Rejection_ABOVE_NUMA_NODE, `resize "db/pg-1/server": 4000m of CPU are more than the 2000m of NUMA node 1, where it is: have its DatabasePolicy place it by MinimalNodes`)
+				return noRoom(agentpb.Rejection_ABOVE_NUMA_NODE,
+					`resize "db/pg-1/server": 4000m of CPU are more than the 2000m of NUMA node 1, where it is: have its DatabasePolicy place it by MinimalNodes`)
 			}
 			w.newResize(cpu("4"), func(z *v1alpha1.InstanceResize) { z.Spec.AboveRed = row.aboveRed })
 			z := w.resizeAll()
 			require.Equal(t, v1alpha1.ResizeRefused, z.Status.Phase)
-			requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, reasonAboveNUMA, "2000m of NUMA node 1", "MinimalNodes")
+			requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, reasonAboveNUMA,
+				"2000m of NUMA node 1", "MinimalNodes")
 			require.Empty(t, k.order)
 		})
 	}

@@ -42,7 +42,9 @@ const (
 func operated(t *testing.T, engine v1alpha1.Engine, roleLabel, common string, perPod ...string) *world {
 	w := newWorld(t)
 	policyWith(func(p *v1alpha1.DatabasePolicy) {
-		p.Spec.Engine, p.Spec.ClusterLabel, p.Spec.Role = engine, "", nil
+		p.Spec.Engine = engine
+		p.Spec.ClusterLabel = ""
+		p.Spec.Role = nil
 		if roleLabel != "" {
 			p.Spec.Role = &v1alpha1.RoleSource{
 				Label: roleLabel, PrimaryValues: []string{"primary", "master", "leader"},
@@ -59,8 +61,10 @@ func operated(t *testing.T, engine v1alpha1.Engine, roleLabel, common string, pe
 				Instances: []*agentpb.Instance{{Id: "db/" + pod.Name + "/server", PodUid: string(pod.UID), Policy: "db/pg"}},
 			}}
 		}
+
 		pod := w.pod(i)
-		pod.Labels, pod.Status = map[string]string{"app": "pg"}, fixture.Pod(i).Status
+		pod.Labels = map[string]string{"app": "pg"}
+		pod.Status = fixture.Pod(i).Status
 		for _, text := range []string{common, own} {
 			set, err := labels.ConvertSelectorToLabelsMap(text)
 			require.NoError(t, err)
@@ -82,7 +86,8 @@ func withLabel(key string, values ...string) (perPod []string) {
 func (w *world) planFor(role v1alpha1.Role, pods ...int) *metav1.Condition {
 	w.Helper()
 	e := w.experiment(dryRun, func(e *v1alpha1.ChaosExperiment) {
-		e.Spec.Target.Role, e.Spec.Target.Count = role, new(intstr.FromInt(max(1, len(pods))))
+		e.Spec.Target.Role = role
+		e.Spec.Target.Count = new(intstr.FromInt(max(1, len(pods))))
 		for _, i := range pods {
 			e.Spec.Target.Pods = append(e.Spec.Target.Pods, fmt.Sprintf("pg-%d", i))
 		}
@@ -172,7 +177,10 @@ func TestPoolersAreNotInstances(t *testing.T) {
 }
 
 func TestRolesFollowTheOperator(t *testing.T) {
-	const oracleRole, perconaRole = "mysql.oracle.com/cluster-role", "mysql.percona.com/primary"
+	const (
+		oracleRole  = "mysql.oracle.com/cluster-role"
+		perconaRole = "mysql.percona.com/primary"
+	)
 	upperCase := withLabel(oracleRole, "PRIMARY", "SECONDARY", "SECONDARY")
 	failedOver := []string{"role=follower,redis-role=master", "role=leader,redis-role=slave", "role=follower,redis-role=slave"}
 	for name, c := range map[string]struct {
@@ -205,7 +213,9 @@ func TestRolesAreNotGuessedWithoutAPrimary(t *testing.T) {
 		roleLabel, common, says string
 		applied                 string
 	}{
-		"static label":         {"planetscale.com/tablet-type", vitessLabels, "does not update it after a failover", inventory.ReasonRoleUnknown},
+		"static label": {
+			"planetscale.com/tablet-type", vitessLabels, "does not update it after a failover", inventory.ReasonRoleUnknown,
+		},
 		"only replicas":        {"role", "role=replica", `no pod has label "role"`, "Applied"},
 		"unknown values":       {"role", "role=rw", `no pod has label "role"`, inventory.ReasonRoleUnknown},
 		"primary label absent": {"mysql.percona.com/primary", perconaLabels, `["true"]`, inventory.ReasonRoleUnknown},
@@ -227,7 +237,8 @@ func TestRolesAreNotGuessedWithoutAPrimary(t *testing.T) {
 				w.after(lifecycle.StartGrace + time.Second)
 				w.resizeTurn("grow")
 				z := w.resized("grow")
-				requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, inventory.ReasonRoleUnknown, c.says)
+				requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse,
+					inventory.ReasonRoleUnknown, c.says)
 				require.NoError(t, w.kube.Delete(t.Context(), z))
 			}
 			require.Empty(t, k.order)
@@ -253,7 +264,8 @@ func TestApprovalPrimaryWithoutRolesAsksForEveryInstance(t *testing.T) {
 	requireCondition(t, w.reconciledPolicy().Conditions, v1alpha1.PolicyPrimaryKnown, metav1.ConditionFalse, "NoPrimary")
 	k := newKubelets(w)
 	w.newResize(func(z *v1alpha1.InstanceResize) { z.Spec.Approval = v1alpha1.ApprovalPrimary })
-	requireCondition(t, w.turnsOf("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonApproval, "role is unknown")
+	requireCondition(t, w.turnsOf("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonApproval,
+		"role is unknown")
 	require.Empty(t, k.order)
 }
 
@@ -283,10 +295,12 @@ func TestGalera(t *testing.T) {
 			require.Equal(t, []string{"pg-1"}, k.order)
 		})
 	}
+
 	t.Run("a node outside the primary component is lost", func(t *testing.T) {
 		w := galeraWorld(t, "primary", "replica", "replica")
 		a := w.agents.nodes["n2"].reply.Instances[0].Active
-		a.Role, a.Replicating = "", new(false)
+		a.Role = ""
+		a.Replicating = new(false)
 		w.requirePlan(w.planFor("", 1), "TooManyAffected", "1 not synchronized with the cluster (pg-2)")
 	})
 	t.Run("one node at a time", func(t *testing.T) {

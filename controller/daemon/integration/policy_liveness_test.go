@@ -26,9 +26,15 @@ func fallen(t *testing.T) *world {
 	w := newWorld(t)
 	for i := range 3 {
 		a := fixture.Pod(i)
-		a.ObjectMeta = metav1.ObjectMeta{Namespace: "mooring-system", Name: fmt.Sprintf("agent-%d", i), UID: types.UID(fmt.Sprintf("agent-%d", i)), Labels: map[string]string{"app.kubernetes.io/name": "mooring-agent"}}
+		a.ObjectMeta = metav1.ObjectMeta{
+			Namespace: "mooring-system",
+			Name:      fmt.Sprintf("agent-%d", i),
+			UID:       types.UID(fmt.Sprintf("agent-%d", i)),
+			Labels:    map[string]string{"app.kubernetes.io/name": "mooring-agent"},
+		}
 		require.NoError(t, w.kube.Create(t.Context(), a))
 	}
+
 	w.setReady(corev1.ConditionFalse)
 	w.agents.nodes["n1"].reply.Instances = nil
 	w.agents.reach = func(string, string) (bool, error) { return false, nil }
@@ -38,8 +44,10 @@ func fallen(t *testing.T) *world {
 func (w *world) setReady(s corev1.ConditionStatus) {
 	pod := w.pod(1)
 	began := metav1.NewTime(w.clock.Add(-time.Hour))
-	pod.Status.PodIP, pod.Status.StartTime = "10.1.2.3", &began
-	pod.Status.Conditions[0].Status, pod.Status.Conditions[0].LastTransitionTime = s, metav1.NewTime(w.clock)
+	pod.Status.PodIP = "10.1.2.3"
+	pod.Status.StartTime = &began
+	pod.Status.Conditions[0].Status = s
+	pod.Status.Conditions[0].LastTransitionTime = metav1.NewTime(w.clock)
 	w.update(pod)
 }
 
@@ -78,7 +86,8 @@ func TestAnInstanceIsDeadWhenTwoOtherNodesSaySoTwice(t *testing.T) {
 	row, c := w.looks()
 	require.False(t, row.Dead)
 	require.Equal(t, metav1.ConditionUnknown, c.Status)
-	require.Contains(t, row.Message, "may be dead: it is not ready and the agent on its node finds no server in it, and no other node has reached it")
+	require.Contains(t, row.Message,
+		"may be dead: it is not ready and the agent on its node finds no server in it, and no other node has reached it")
 	require.Equal(t, []string{"10.1.2.3:5432", "10.1.2.3:5432"}, asked)
 	w.after(time.Second)
 	w.looks()
@@ -87,7 +96,8 @@ func TestAnInstanceIsDeadWhenTwoOtherNodesSaySoTwice(t *testing.T) {
 	row, c = w.looks()
 	require.True(t, row.Dead)
 	require.Equal(t, "InstanceDead", c.Reason)
-	require.Contains(t, c.Message, `pod "pg-1" has been dead since 2026-03-01T12:00:00Z or earlier: it is not ready and the agent on its node finds no server in it, and nodes n`)
+	require.Contains(t, c.Message,
+		`pod "pg-1" has been dead since 2026-03-01T12:00:00Z or earlier: it is not ready and the agent on its node finds no server in it, and nodes n`)
 	w.after(lookTwice)
 	w.setReady(corev1.ConditionTrue)
 	row, c = w.looks()
@@ -100,8 +110,13 @@ func TestAnInstanceIsNotCalledDead(t *testing.T) {
 		edit func(*world)
 		says string
 	}{
-		"while another node reaches it":        {func(w *world) { w.agents.reach = func(node, _ string) (bool, error) { return node == "n2", nil } }, "is alive: it is not ready and the agent on its node finds no server in it, but node n2 can reach it"},
-		"while only one other can be asked":    {func(w *world) { w.agents.nodes["n0"].err = errors.New("gone") }, "requires agents on 2 other nodes"},
+		"while another node reaches it": {
+			func(w *world) { w.agents.reach = func(node, _ string) (bool, error) { return node == "n2", nil } },
+			"is alive: it is not ready and the agent on its node finds no server in it, but node n2 can reach it",
+		},
+		"while only one other can be asked": {
+			func(w *world) { w.agents.nodes["n0"].err = errors.New("gone") }, "requires agents on 2 other nodes",
+		},
 		"while agents are too old to be asked": {func(w *world) { w.agents.reach = nil }, "confirming this requires"},
 		"while a fault is on it": {func(w *world) {
 			w.found()
@@ -167,6 +182,7 @@ func TestRepeatedProbeFailureIsTracked(t *testing.T) {
 		_, err := w.r.reconcile(t.Context(), key{kind: kindNode, name: fmt.Sprint("n", i)})
 		require.NoError(t, err)
 	}
+
 	row, _ := w.looks()
 	require.Contains(t, row.Message, "may be dead: its server does not respond to the agent on its node")
 	*answers = true

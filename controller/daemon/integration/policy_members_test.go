@@ -52,7 +52,8 @@ func (w *witnessed) recovers() {
 	w.agents.nodes["n1"].err = nil
 	w.setReady(corev1.ConditionTrue)
 	in := w.found()
-	in.Active, in.Ports = nil, []uint32{5433}
+	in.Active = nil
+	in.Ports = []uint32{5433}
 }
 
 func (w *witnessed) losesAgent() {
@@ -61,11 +62,13 @@ func (w *witnessed) losesAgent() {
 
 func (w *witnessed) losesNode() {
 	w.losesAgent()
-	w.server, w.node = agentpb.ReachUnreachable, agentpb.ReachUnreachable
+	w.server = agentpb.ReachUnreachable
+	w.node = agentpb.ReachUnreachable
 }
 
 func (w *witnessed) losesServer() {
-	w.agents.nodes["n1"].reply.Instances, w.server = nil, agentpb.ReachRefused
+	w.agents.nodes["n1"].reply.Instances = nil
+	w.server = agentpb.ReachRefused
 }
 
 func (w *witnessed) hangs() {

@@ -25,6 +25,7 @@ func (w *world) placing() map[string]string {
 		w.agents.nodes[fmt.Sprintf("n%d", i)].reply.Nodes = []*agentpb.NumaNode{{Id: 0}, {Id: 1}}
 		w.agents.nodes[fmt.Sprintf("n%d", i)].reply.Instances[0].Numa = inventory.PlacementNone
 	}
+
 	w.agents.hook = func(node string, r *agentpb.ApplyRequest) error {
 		if p := r.GetPolicy(); p != nil {
 			told[node] = p.GetInstances()[0].GetNuma()
@@ -102,7 +103,8 @@ func TestAnInstanceOnSeveralNodesIsInItsPlace(t *testing.T) {
 	first := w.agents.nodes["n0"].reply
 	first.Instances[0].NumaNodes = "0-1"
 	w.turns()
-	require.Equal(t, map[string]string{"n0": "minimal-nodes", "n1": "minimal-nodes", "n2": "none"}, told, "it may use all that there are, as before, which proves nothing")
+	require.Equal(t, map[string]string{"n0": "minimal-nodes", "n1": "minimal-nodes", "n2": "none"}, told,
+		"it may use all that there are, as before, which proves nothing")
 	first.Nodes = append(first.Nodes, &agentpb.NumaNode{Id: 2})
 	w.turns()
 	require.Equal(t, map[string]string{"n0": "minimal-nodes", "n1": "minimal-nodes", "n2": "minimal-nodes"}, told)
@@ -115,7 +117,8 @@ func TestNobodyWaitsForAnInstanceThatNeedsAllNodes(t *testing.T) {
 	w.pinned(v1alpha1.NUMAMinimalNodes)
 	w.turns()
 	first := w.agents.nodes["n0"].reply.Instances[0]
-	first.NumaNodes, first.PlacementError = "0-1", "its memory is on its way"
+	first.NumaNodes = "0-1"
+	first.PlacementError = "its memory is on its way"
 	w.turns()
 	require.Equal(t, map[string]string{"n0": "minimal-nodes", "n1": "none", "n2": "none"}, told)
 	first.PlacementError = ""
@@ -155,7 +158,8 @@ func TestPendingPlacementHasNoExclusiveCores(t *testing.T) {
 	w := newWorld(t)
 	w.after(time.Hour)
 	w.placing()
-	cores, hook := map[string]string{}, w.agents.hook
+	cores := map[string]string{}
+	hook := w.agents.hook
 	w.agents.hook = func(node string, r *agentpb.ApplyRequest) error {
 		if p := r.GetPolicy(); p != nil {
 			cores[node] = p.GetInstances()[0].GetCores()
@@ -164,7 +168,8 @@ func TestPendingPlacementHasNoExclusiveCores(t *testing.T) {
 	}
 	var p v1alpha1.DatabasePolicy
 	require.NoError(t, w.kube.Get(t.Context(), client.ObjectKeyFromObject(fixture.Policy()), &p))
-	p.Spec.NUMA, p.Spec.Cores = v1alpha1.NUMASingleNode, v1alpha1.CoresOwn
+	p.Spec.NUMA = v1alpha1.NUMASingleNode
+	p.Spec.Cores = v1alpha1.CoresOwn
 	w.update(&p)
 	w.turns()
 	require.Equal(t, map[string]string{"n0": "own", "n1": "", "n2": ""}, cores)
@@ -198,6 +203,7 @@ func TestPlacedInstanceSkipsTheRolloutQueue(t *testing.T) {
 				pod.CreationTimestamp = metav1.NewTime(w.clock)
 				w.update(pod)
 			}
+
 			w.after(time.Hour)
 			told := w.placing()
 			change(w)
@@ -228,7 +234,11 @@ func TestProbesBeginOnOneNode(t *testing.T) {
 			in.Active = &agentpb.Active{Up: new(true), Probes: []*agentpb.ActiveProbe{{Kind: "read"}}}
 		}},
 		"active probe without a right": {login, logsIn, func(in *agentpb.Instance) {
-			in.Active = &agentpb.Active{Up: new(true), ReadOnly: new(true), Probes: []*agentpb.ActiveProbe{{Kind: "read", Error: "denied: error 1227"}}}
+			in.Active = &agentpb.Active{
+				Up:       new(true),
+				ReadOnly: new(true),
+				Probes:   []*agentpb.ActiveProbe{{Kind: "read", Error: "denied: error 1227"}},
+			}
 		}},
 		"texts inside TLS": {
 			func(p *v1alpha1.DatabasePolicy) { p.Spec.Statements = &v1alpha1.StatementsSpec{TLSText: new(true)} },
@@ -280,7 +290,10 @@ func TestProbesBeginOnOneNode(t *testing.T) {
 func TestAnotherNodeIsProbedWhereThatDoesNotWorkOnTheFirst(t *testing.T) {
 	for name, found := range map[string]*agentpb.Active{
 		"refused for good": {Up: new(false), Stopped: "wrong password"},
-		"refused by a server that answers a greeting": {Up: new(true), Probes: []*agentpb.ActiveProbe{{Kind: "connect"}, {Kind: "read", Error: "auth: SQLSTATE 28P01"}}},
+		"refused by a server that answers a greeting": {
+			Up:     new(true),
+			Probes: []*agentpb.ActiveProbe{{Kind: "connect"}, {Kind: "read", Error: "auth: SQLSTATE 28P01"}},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)

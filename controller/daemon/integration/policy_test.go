@@ -82,11 +82,19 @@ func TestAPolicySaysWhatIsMissing(t *testing.T) {
 				require.NoError(w, w.kube.Delete(w.Context(), w.pod(i)))
 			}
 		}, "NoPods", "no pod in namespace", 0},
-		"empty selector":    {policyWith(func(p *v1alpha1.DatabasePolicy) { p.Spec.Selector = metav1.LabelSelector{} }), "NoPods", "no pod", 0},
-		"agent missing":     {func(w *world) { delete(w.agents.nodes, "n1") }, "AgentMissing", `2 of 3`, 2},
-		"agent not ready":   {func(w *world) { w.agents.nodes["n1"].err = &fleet.Error{Node: "n1", Reason: fleet.NotReady} }, "AgentNotReady", "n1", 2},
-		"agent too old":     {func(w *world) { w.agents.nodes["n1"].err = &fleet.Error{Node: "n1", Reason: fleet.TooOld} }, "AgentTooOld", "n1", 2},
-		"agent certificate": {func(w *world) { w.agents.nodes["n1"].err = &fleet.Error{Node: "n1", Reason: fleet.Certificate} }, "AgentCertificate", "n1", 2},
+		"empty selector": {
+			policyWith(func(p *v1alpha1.DatabasePolicy) { p.Spec.Selector = metav1.LabelSelector{} }), "NoPods", "no pod", 0,
+		},
+		"agent missing": {func(w *world) { delete(w.agents.nodes, "n1") }, "AgentMissing", `2 of 3`, 2},
+		"agent not ready": {
+			func(w *world) { w.agents.nodes["n1"].err = &fleet.Error{Node: "n1", Reason: fleet.NotReady} }, "AgentNotReady", "n1", 2,
+		},
+		"agent too old": {
+			func(w *world) { w.agents.nodes["n1"].err = &fleet.Error{Node: "n1", Reason: fleet.TooOld} }, "AgentTooOld", "n1", 2,
+		},
+		"agent certificate": {
+			func(w *world) { w.agents.nodes["n1"].err = &fleet.Error{Node: "n1", Reason: fleet.Certificate} }, "AgentCertificate", "n1", 2,
+		},
 		"not found by its agent": {func(w *world) {
 			w.agents.nodes["n1"].reply.Instances = nil
 			w.agents.nodes["n1"].reply.Unresolved = []string{`pod "db/pg-1": two containers listen`, `pod "db/other": nothing listens`}
@@ -100,15 +108,20 @@ func TestAPolicySaysWhatIsMissing(t *testing.T) {
 		}, "NotPlaced", "node 1 is full", 2},
 		"shared cores": {func(w *world) {
 			policyWith(func(p *v1alpha1.DatabasePolicy) {
-				p.Spec.NUMA, p.Spec.Cores = v1alpha1.NUMAPack, v1alpha1.CoresOneThread
+				p.Spec.NUMA = v1alpha1.NUMAPack
+				p.Spec.Cores = v1alpha1.CoresOneThread
 			})(w)
 			for _, n := range w.agents.nodes {
-				n.reply.Instances[0].Numa, n.reply.Instances[0].Cores = "pack", "one-thread"
+				n.reply.Instances[0].Numa = "pack"
+				n.reply.Instances[0].Cores = "one-thread"
 			}
 			w.agents.nodes["n1"].reply.Instances[0].CoresError = "node 1 lacks 2000m CPU"
 		}, "NotPlaced", "shares its CPU cores, but its policy requests dedicated cores: node 1 lacks 2000m CPU", 2},
 		"an agent that does not know of cores": {func(w *world) {
-			policyWith(func(p *v1alpha1.DatabasePolicy) { p.Spec.NUMA, p.Spec.Cores = v1alpha1.NUMAPack, v1alpha1.CoresOwn })(w)
+			policyWith(func(p *v1alpha1.DatabasePolicy) {
+				p.Spec.NUMA = v1alpha1.NUMAPack
+				p.Spec.Cores = v1alpha1.CoresOwn
+			})(w)
 			for _, n := range w.agents.nodes {
 				n.reply.Instances[0].Numa = "pack"
 			}
@@ -126,7 +139,10 @@ func TestAPolicySaysWhatIsMissing(t *testing.T) {
 				n.reply.Instances[0].Numa = "pack"
 			}
 			old := w.agents.nodes["n1"].reply
-			old.Instances, old.Unresolved = nil, []string{`pod "db/pg-1", declared by policy "db/pg", is left out: NUMA placement "pack" is unknown to agent v0.2.0`}
+			old.Instances = nil
+			old.Unresolved = []string{
+				`pod "db/pg-1", declared by policy "db/pg", is left out: NUMA placement "pack" is unknown to agent v0.2.0`,
+			}
 		}, "Unresolved", "unknown to agent v0.2.0", 2},
 		"placement not heard of yet": {policyWith(numa), "NotPlaced", "has not received the placement", 0},
 		"an audit that its agent does not keep": {func(w *world) {
@@ -168,6 +184,7 @@ func TestEventNamesTheCpusetWriter(t *testing.T) {
 	for _, n := range w.agents.nodes {
 		n.reply.Instances[0].Numa = "pack"
 	}
+
 	says := func(node, why string) (events []string) {
 		w.agents.nodes[node].reply.Instances[0].PlacementError = why
 		w.tell()
@@ -197,7 +214,9 @@ func TestPolicyIgnoresManualExclusiveCores(t *testing.T) {
 	w := newWorld(t)
 	policyWith(func(p *v1alpha1.DatabasePolicy) { p.Spec.NUMA = v1alpha1.NUMAPack })(w)
 	for _, n := range w.agents.nodes {
-		n.reply.Instances[0].Numa, n.reply.Instances[0].Cores, n.reply.Instances[0].CoresError = "pack", "own", "node 1 lacks 2000m CPU"
+		n.reply.Instances[0].Numa = "pack"
+		n.reply.Instances[0].Cores = "own"
+		n.reply.Instances[0].CoresError = "node 1 lacks 2000m CPU"
 	}
 	w.tell()
 	w.policyTurn("pg")
@@ -208,7 +227,8 @@ func TestPolicyStatusWritesAreRateLimited(t *testing.T) {
 	w := newWorld(t)
 	w.tell()
 	writes := 0
-	w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+	w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch,
+		opts ...client.SubResourcePatchOption) error {
 		writes++
 		return c.SubResource(sub).Patch(ctx, o, p, opts...)
 	}
@@ -222,6 +242,7 @@ func TestPolicyStatusWritesAreRateLimited(t *testing.T) {
 	for range 3 * statusBurst {
 		moves()
 	}
+
 	require.Equal(t, statusBurst, writes)
 	require.Equal(t, statusPause, moves(), "the last of it is written, too")
 	w.after(statusPause)
@@ -238,13 +259,15 @@ func TestPolicyStatusWritesAreRateLimited(t *testing.T) {
 func TestAPolicysEventIsToldOnceItsStatusIsWritten(t *testing.T) {
 	w := newWorld(t)
 	w.tell()
-	w.hooks.SubResourcePatch = func(context.Context, client.Client, string, client.Object, client.Patch, ...client.SubResourcePatchOption) error {
+	w.hooks.SubResourcePatch = func(context.Context, client.Client, string, client.Object, client.Patch,
+		...client.SubResourcePatchOption) error {
 		return errors.New("the API server is away")
 	}
 	for range 2 {
 		_, err := w.r.reconcile(t.Context(), key{kindPolicy, "db", "pg"})
 		require.ErrorContains(t, err, "is away")
 	}
+
 	require.Empty(t, w.events.Events)
 	w.hooks.SubResourcePatch = nil
 	w.policyTurn("pg")
@@ -276,7 +299,8 @@ func TestAPolicyIsAppliedOnceItsAgentsGoByIt(t *testing.T) {
 		textOff(w)
 		w.nodeTurn("n0")
 		applied(w, metav1.ConditionFalse, reasonNotToldYet, "1 of 3", `"n1"`)
-		require.Equal(t, []bool{true, false}, []bool{w.policyObject().Status.Instances[0].Ready, w.policyObject().Status.Instances[1].Ready})
+		require.Equal(t, []bool{true, false},
+			[]bool{w.policyObject().Status.Instances[0].Ready, w.policyObject().Status.Instances[1].Ready})
 		w.tell()
 		applied(w, metav1.ConditionTrue, "Applied")
 		close(w.events.Events)
@@ -319,10 +343,14 @@ func TestAPolicyIsAppliedOnceItsAgentsGoByIt(t *testing.T) {
 	t.Run("whatever becomes of its neighbours", func(t *testing.T) {
 		w := newWorld(t)
 		pod := fixture.Pod(1)
-		pod.Name, pod.UID, pod.Labels = "my-0", "another", map[string]string{"app": "my"}
+		pod.Name = "my-0"
+		pod.UID = "another"
+		pod.Labels = map[string]string{"app": "my"}
 		require.NoError(t, w.kube.Create(t.Context(), pod))
 		other := fixture.Policy()
-		other.Name, other.UID, other.Spec.ClusterLabel = "my", "mmmmmmmm", ""
+		other.Name = "my"
+		other.UID = "mmmmmmmm"
+		other.Spec.ClusterLabel = ""
 		other.Spec.Selector = metav1.LabelSelector{MatchLabels: map[string]string{"app": "my"}}
 		require.NoError(t, w.kube.Create(t.Context(), other))
 		w.tell()
@@ -374,6 +402,7 @@ func TestPolicyPushResultIsLoggedOnce(t *testing.T) {
 	for range 4 {
 		w.nodeTurn("n0")
 	}
+
 	require.Equal(t, 1, lines("policy sent"))
 	require.Equal(t, 1, lines("applied only part of the policy"))
 }
@@ -404,7 +433,8 @@ func TestAPolicyThatCannotBeFollowed(t *testing.T) {
 func TestAPodMatchedTwiceIsDeclaredByNobody(t *testing.T) {
 	w := newWorld(t)
 	other := fixture.Policy()
-	other.Name, other.UID = "replicas", "qqqqqqqq"
+	other.Name = "replicas"
+	other.UID = "qqqqqqqq"
 	other.Spec.Selector = metav1.LabelSelector{MatchLabels: map[string]string{"app": "pg", "role": "replica"}}
 	require.NoError(t, w.kube.Create(t.Context(), other))
 	for _, name := range []string{"pg", "replicas"} {
@@ -415,6 +445,7 @@ func TestAPodMatchedTwiceIsDeclaredByNobody(t *testing.T) {
 		require.True(t, ok)
 		requireCondition(t, p.Status.Conditions, v1alpha1.PolicyAccepted, metav1.ConditionFalse, "Conflict", `pod "pg-1"`)
 	}
+
 	for node, n := range map[string]int{"n0": 1, "n1": 0, "n2": 0} {
 		d, err := w.r.Syncer.Declarations(t.Context(), node)
 		require.NoError(t, err)
@@ -443,7 +474,8 @@ func TestAgentsAreToldTheWholePolicy(t *testing.T) {
 		d := sent[0].GetInstances()[0]
 		require.Equal(t, "db/pg", d.GetPolicy())
 		require.Equal(t, fmt.Sprintf(fixture.PodUID, 0), d.GetPodUid())
-		require.Equal(t, []string{"primary", "orders", "none", "postgresql"}, []string{d.GetRole(), d.GetCluster(), d.GetNuma(), d.GetEngine()})
+		require.Equal(t, []string{"primary", "orders", "none", "postgresql"},
+			[]string{d.GetRole(), d.GetCluster(), d.GetNuma(), d.GetEngine()})
 		p := w.pod(0)
 		p.Labels["role"] = "replica"
 		w.update(p)
@@ -483,16 +515,19 @@ func TestAgentsAreToldTheWholePolicy(t *testing.T) {
 		w.nodeTurn("n0")
 		require.Len(t, sent, 2)
 		got := sent[1].GetInstances()[0].GetProbe()
-		require.Equal(t, []string{"login", "app", "verify-ca", "replicated"}, []string{got.GetSecret(), got.GetDatabase(), got.GetTls(), got.GetWrite()})
+		require.Equal(t, []string{"login", "app", "verify-ca", "replicated"},
+			[]string{got.GetSecret(), got.GetDatabase(), got.GetTls(), got.GetWrite()})
 		require.Equal(t, 25*time.Second, got.GetRead().AsDuration()+got.GetWritePeriod().AsDuration())
-		p.Spec.Probe.Write, p.Spec.Probe.TLS = v1alpha1.ProbeWrite{}, ""
+		p.Spec.Probe.Write = v1alpha1.ProbeWrite{}
+		p.Spec.Probe.TLS = ""
 		require.NoError(t, w.kube.Update(t.Context(), p))
 		w.nodeTurn("n0")
 		require.Len(t, sent, 3, "its digest is another one")
 		got = sent[2].GetInstances()[0].GetProbe()
 		require.Equal(t, []string{"disable", "off"}, []string{got.GetTls(), got.GetWrite()})
 		require.Nil(t, got.GetWritePeriod())
-		p.Spec.Probe.SecretRef, p.Spec.Probe.SocketUser = nil, "mooring"
+		p.Spec.Probe.SecretRef = nil
+		p.Spec.Probe.SocketUser = "mooring"
 		require.NoError(t, w.kube.Update(t.Context(), p))
 		w.nodeTurn("n0")
 		got = sent[3].GetInstances()[0].GetProbe()
@@ -580,9 +615,19 @@ func TestTheAgentsAreFound(t *testing.T) {
 	w := newWorld(t)
 	pod := func(name, node, ip string, change func(*corev1.Pod)) {
 		p := &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: name, UID: "u-" + "x", Labels: map[string]string{"app.kubernetes.io/name": "mooring-agent"}, CreationTimestamp: metav1.NewTime(w.clock)},
-			Spec:       corev1.PodSpec{NodeName: node},
-			Status:     corev1.PodStatus{Phase: corev1.PodRunning, PodIP: ip, Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace:         "mooring-system",
+				Name:              name,
+				UID:               "u-" + "x",
+				Labels:            map[string]string{"app.kubernetes.io/name": "mooring-agent"},
+				CreationTimestamp: metav1.NewTime(w.clock),
+			},
+			Spec: corev1.PodSpec{NodeName: node},
+			Status: corev1.PodStatus{
+				Phase:      corev1.PodRunning,
+				PodIP:      ip,
+				Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
+			},
 		}
 		if change != nil {
 			change(p)

@@ -25,8 +25,16 @@ func TestRequesterIsRecorded(t *testing.T) {
 func TestStepApproverIsRecorded(t *testing.T) {
 	w := newWorld(t)
 	o := &v1alpha1.ChaosWorkflow{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "payday", UID: "wwwwwwww", Generation: 1, CreationTimestamp: metav1.NewTime(w.clock)},
-		Spec:       v1alpha1.ChaosWorkflowSpec{Steps: []v1alpha1.WorkflowStep{{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:         "db",
+			Name:              "payday",
+			UID:               "wwwwwwww",
+			Generation:        1,
+			CreationTimestamp: metav1.NewTime(w.clock),
+		},
+		Spec: v1alpha1.ChaosWorkflowSpec{
+			Steps: []v1alpha1.WorkflowStep{{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}},
+		},
 	}
 	require.NoError(t, w.kube.Create(t.Context(), o))
 	turn := func() {
@@ -53,11 +61,14 @@ func TestReportsNameWorkflowRequesterAndApprover(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.workflow([]v1alpha1.WorkflowStep{{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}, {Name: "go", Run: []string{"slow"}}})
+			w.workflow([]v1alpha1.WorkflowStep{
+				{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}, {Name: "go", Run: []string{"slow"}},
+			})
 			o := w.payday()
 			if c.webhook {
 				w.submit("alice", nil, o)
 			}
+
 			turn := func() {
 				_, err := w.r.reconcile(t.Context(), key{kindWorkflow, "db", "payday"})
 				require.NoError(t, err)
@@ -68,6 +79,7 @@ func TestReportsNameWorkflowRequesterAndApprover(t *testing.T) {
 			if c.webhook {
 				w.submit("alice", o, after)
 			}
+
 			w.update(after)
 			w.march()
 			e := w.born()["payday.go.slow"]

@@ -34,7 +34,11 @@ func (w *world) abort() []string {
 func TestAResizeThatIsAbortedIsTakenBack(t *testing.T) {
 	soaking := func(z *v1alpha1.InstanceResize) { z.Spec.Soak = &crdtypes.Soak{Duration: "30s"} }
 	approved := func(z *v1alpha1.InstanceResize) { z.Spec.Approval = v1alpha1.ApprovalPrimary }
-	for name, change := range map[string]func(*v1alpha1.InstanceResize){"at once": func(*v1alpha1.InstanceResize) {}, "soaking": soaking, "asking": approved} {
+	for name, change := range map[string]func(*v1alpha1.InstanceResize){
+		"at once": func(*v1alpha1.InstanceResize) {},
+		"soaking": soaking,
+		"asking":  approved,
+	} {
 		t.Run(name, func(t *testing.T) {
 			met := map[crdtypes.ResizeState]bool{}
 			for turns := 0; ; turns++ {
@@ -45,13 +49,16 @@ func TestAResizeThatIsAbortedIsTakenBack(t *testing.T) {
 					w.resizeTurn("grow")
 					w.after(5 * time.Second)
 				}
+
 				before := w.resized("grow")
 				if lifecycle.ResizeFinished(before.Status.Phase) || turns > 8 {
 					break
 				}
+
 				for _, s := range states(before) {
 					met[s] = true
 				}
+
 				given := slices.Compact(slices.Clone(k.order))
 				k.order = nil
 				require.Empty(t, w.abort())
@@ -63,7 +70,9 @@ func TestAResizeThatIsAbortedIsTakenBack(t *testing.T) {
 				if len(given) == 0 {
 					says = "nothing was changed"
 				}
-				requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Aborted", "the resize was aborted by alice; "+says)
+
+				requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Aborted",
+					"the resize was aborted by alice; "+says)
 				require.Contains(t, []string{"0/3", "0/0"}, z.Status.Progress)
 				slices.Reverse(given)
 				require.Equal(t, given, slices.Compact(k.order), "the last one first")
@@ -95,6 +104,7 @@ func TestRollbackRunsInReverseOrder(t *testing.T) {
 		w.resizeTurn("grow")
 		w.after(time.Second)
 	}
+
 	w.abort()
 	require.Equal(t, v1alpha1.ResizeRolledBack, w.resizeAll().Status.Phase)
 	require.Equal(t, []string{"pg-1", "pg-0", "pg-2", "pg-0", "pg-1"}, slices.Compact(k.order))
@@ -119,7 +129,8 @@ func TestAnInstanceThatCannotBeTakenBackHoldsUpNoOther(t *testing.T) {
 			w.abort()
 			z := w.resizeAll()
 			require.Equal(t, v1alpha1.ResizeFailed, z.Status.Phase)
-			requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Aborted", "some changes could not be rolled back, see status.targets")
+			requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Aborted",
+				"some changes could not be rolled back, see status.targets")
 			require.Equal(t, map[string]crdtypes.ResizeState{"pg-0": "Pending", "pg-1": "RolledBack", "pg-2": "Failed"}, states(z))
 			require.Equal(t, "1Gi/1Gi", w.memory(1))
 		})

@@ -36,6 +36,7 @@ func TestTheFirstAndEachOtherTurnIsApproved(t *testing.T) {
 		w.submit("alice", z, after)
 		w.update(after)
 	}
+
 	z := w.turnsOf("grow")
 	require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase)
 	require.Empty(t, z.Status.Next)
@@ -54,7 +55,8 @@ func TestAPrimaryIsApprovedOrSwitchedOver(t *testing.T) {
 	z := w.turnsOf("grow")
 	require.Equal(t, []string{"pg-1", "pg-2"}, k.order)
 	require.Equal(t, "pg-0", z.Status.Next, "the policy asks for more than the resize")
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonApproval, `primary "pg-0"`, "or switch over first")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonApproval, `primary "pg-0"`,
+		"or switch over first")
 	for i, role := range []string{"replica", "primary"} {
 		pod := w.pod(i)
 		pod.Labels["role"] = role
@@ -106,6 +108,7 @@ func TestASoakGoesOnAfterAnUpgrade(t *testing.T) {
 			w.resizeTurn("grow")
 			w.after(time.Second)
 		}
+
 		z := w.resized("grow")
 		z.Spec.Soak = own
 		w.update(z)

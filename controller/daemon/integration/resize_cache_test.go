@@ -23,7 +23,9 @@ import (
 func following(memory string) func(*v1alpha1.InstanceResize) {
 	return func(z *v1alpha1.InstanceResize) {
 		q := resource.MustParse(memory)
-		z.Spec.Resources.Memory, z.Spec.Cache, z.Spec.Target.Pods = &q, v1alpha1.CacheFollow, []string{"pg-1"}
+		z.Spec.Resources.Memory = &q
+		z.Spec.Cache = v1alpha1.CacheFollow
+		z.Spec.Target.Pods = []string{"pg-1"}
 	}
 }
 
@@ -32,8 +34,10 @@ func following(memory string) func(*v1alpha1.InstanceResize) {
 func withCaches(w *world, k *kubelets) *[]string {
 	var order []string
 	for _, n := range w.agents.nodes {
-		n.cache, n.slow = 512<<20, 3
+		n.cache = 512 << 20
+		n.slow = 3
 	}
+
 	w.agents.late = func(node string, r *agentpb.ApplyRequest) error {
 		if r.GetFit() != nil && !r.GetDryRun() && w.agents.nodes[node].slow < 0 {
 			order = append(order, "fit "+resource.NewQuantity(r.GetFit().GetMemoryBytes(), resource.BinarySI).String())
@@ -77,7 +81,8 @@ func TestAFullCacheShrinksWhereTheAgentWritesLimits(t *testing.T) {
 	k.refuse = func(string, bool) error { return errors.New("the server could not find the requested resource") }
 	w.agents.hook = func(node string, r *agentpb.ApplyRequest) error {
 		if r.GetSize() != nil && !r.GetForce() && w.agents.nodes[node].cache > 256<<20 {
-			return status.Error(codes.FailedPrecondition, "memory limit 512Mi is below what the database has in use (600Mi) plus headroom (64Mi)")
+			return status.Error(codes.FailedPrecondition,
+				"memory limit 512Mi is below what the database has in use (600Mi) plus headroom (64Mi)")
 		}
 		return nil
 	}
@@ -86,7 +91,8 @@ func TestAFullCacheShrinksWhereTheAgentWritesLimits(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase, "%+v", z.Status)
 	require.Equal(t, methodAgent, z.Status.Targets[0].Method)
 	require.EqualValues(t, 512<<20, w.agents.nodes["n1"].reply.Instances[0].Resources.MemoryLimitBytes)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionTrue, "Verified", "the agent reapplies the new cache size")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionTrue, "Verified",
+		"the agent reapplies the new cache size")
 }
 
 func TestAgentsAreToldWhichCacheAResizeHasEndedWith(t *testing.T) {
@@ -103,7 +109,8 @@ func TestAgentsAreToldWhichCacheAResizeHasEndedWith(t *testing.T) {
 	w.newResize(following("512Mi"))
 	z := w.resizeAll()
 	require.Equal(t, []int64{512, 256}, told)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionTrue, "Verified", `will use the cache size in its own configuration, because the agents of 1 instances (including "pg-1") could not be notified`)
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionTrue, "Verified",
+		`will use the cache size in its own configuration, because the agents of 1 instances (including "pg-1") could not be notified`)
 }
 
 func TestACacheIsTakenBackWithItsLimit(t *testing.T) {
@@ -137,6 +144,7 @@ func TestTransientRejectionDoesNotBlockAResize(t *testing.T) {
 			if method == methodAgent {
 				k.refuse = func(string, bool) error { return errors.New("the server could not find the requested resource") }
 			}
+
 			w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
 				if r.GetDryRun() && (r.GetFit().GetMemoryBytes() == 512<<20 || r.GetSize() != nil && !r.GetForce()) {
 					return agentRejection(codes.Aborted, agentpb.Rejection_SERVER_BUSY,
@@ -144,7 +152,10 @@ func TestTransientRejectionDoesNotBlockAResize(t *testing.T) {
 				}
 				return nil
 			}
-			w.newResize(following("512Mi"), func(z *v1alpha1.InstanceResize) { z.Spec.Cache, z.Spec.DryRun = cache, true })
+			w.newResize(following("512Mi"), func(z *v1alpha1.InstanceResize) {
+				z.Spec.Cache = cache
+				z.Spec.DryRun = true
+			})
 			z := w.resizeAll()
 			require.Equal(t, v1alpha1.ResizeDryRun, z.Status.Phase, "%+v", z.Status)
 			require.Equal(t, method, z.Status.Targets[0].Method)
@@ -218,7 +229,10 @@ func TestReportedRoleIsTruncated(t *testing.T) {
 	w := asked(t, withoutLabels)
 	newKubelets(w)
 	w.says(1, strings.Repeat("x", 1<<20))
-	w.newResize(following("2Gi"), func(z *v1alpha1.InstanceResize) { z.Spec.Cache, z.Spec.DryRun = "", true })
+	w.newResize(following("2Gi"), func(z *v1alpha1.InstanceResize) {
+		z.Spec.Cache = ""
+		z.Spec.DryRun = true
+	})
 	require.Len(t, w.resizeAll().Status.Targets[0].Role, 1024)
 }
 
@@ -247,7 +261,8 @@ func TestCacheThatTheOperatorResetsIsNotResized(t *testing.T) {
 	withCaches(w, k)
 	w.ownPods("oceanbase.oceanbase.com/v1alpha1", "OBServer")
 	pod := w.pod(1)
-	pod.Labels["ref-obcluster"], pod.Labels["ref-observer"] = "orders", pod.Name
+	pod.Labels["ref-obcluster"] = "orders"
+	pod.Labels["ref-observer"] = pod.Name
 	w.update(pod)
 	w.newResize(following("2Gi"))
 	requireResizeRejected(t, w.resizeAll(), "CacheManagedByOperator", "spec.parameters")

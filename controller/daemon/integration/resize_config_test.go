@@ -34,7 +34,8 @@ func TestAllResizesAreSuspendedAtOnce(t *testing.T) {
 	z := w.turnsOf("grow")
 	require.Equal(t, []string{"pg-1"}, slices.Compact(k.order))
 	require.Equal(t, crdtypes.TargetVerified, states(z)["pg-1"], "whose turn it is goes on")
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonSuspended, "spec.resize.suspend of MooringConfig")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonSuspended,
+		"spec.resize.suspend of MooringConfig")
 	w.resizeTurn("grow")
 	require.Equal(t, z.ResourceVersion, w.resized("grow").ResourceVersion, "nothing is written while it waits")
 	w.resizesAre(v1alpha1.ResizeConfig{})
@@ -70,7 +71,8 @@ func TestEachTurnReadsGlobalSuspensionUncached(t *testing.T) {
 	w.r.Kube.Live = suspended{w.kube}
 	w.newResize()
 	w.resizeTurn("grow")
-	requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting", "spec.resize.suspend")
+	requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting",
+		"spec.resize.suspend")
 	require.Empty(t, k.order)
 }
 
@@ -87,7 +89,8 @@ func TestConcurrentResizesAreLimited(t *testing.T) {
 	set(v1alpha1.ResizeRunning, crdtypes.TargetVerified)
 	w.newResize()
 	z := w.turnsOf("grow")
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting", "has reached spec.resize.maxActive of MooringConfig: 1")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting",
+		"has reached spec.resize.maxActive of MooringConfig: 1")
 	require.Empty(t, k.order)
 	set(v1alpha1.ResizeRunning, crdtypes.TargetPending)
 	w.resizeTurn("grow")

@@ -67,7 +67,9 @@ func TestExternalSizeChangeIsKept(t *testing.T) {
 			w := watchful(t)
 			k := newKubelets(w)
 			c.world(k)
-			w.newResize(soaks("1m", crdtypes.GuardLimit{MaxP99: "300%"}), func(z *v1alpha1.InstanceResize) { z.Spec.Target.Pods = []string{"pg-1", "pg-2"} })
+			w.newResize(soaks("1m", crdtypes.GuardLimit{MaxP99: "300%"}), func(z *v1alpha1.InstanceResize) {
+				z.Spec.Target.Pods = []string{"pg-1", "pg-2"}
+			})
 			w.resizeTurn("grow")
 			for range 200 {
 				if states(w.resized("grow"))["pg-1"] == c.at {
@@ -76,6 +78,7 @@ func TestExternalSizeChangeIsKept(t *testing.T) {
 				w.after(time.Second)
 				w.resizeTurn("grow")
 			}
+
 			w.after(agentLag)
 			c.change(w)
 			writes := func() (n int) {
@@ -136,7 +139,8 @@ func TestACacheThatWasMeasuredForAnotherLimitIsNotSized(t *testing.T) {
 	w.update(z)
 	z = w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeFailed, z.Status.Phase)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Changed", "was 1Gi when its cache was measured, but is now 3Gi")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Changed",
+		"was 1Gi when its cache was measured, but is now 3Gi")
 	require.Empty(t, k.order)
 	require.EqualValues(t, 512<<20, w.agents.nodes["n1"].cache)
 }
@@ -148,7 +152,8 @@ func TestAFormerLeaderThatWakesChangesNoSize(t *testing.T) {
 	newKubelets(w)
 	patch := w.hooks.SubResourcePatch
 	frozen := false
-	w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+	w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch,
+		opts ...client.SubResourcePatchOption) error {
 		var po client.SubResourcePatchOptions
 
 		po.ApplyOptions(opts)

@@ -33,11 +33,17 @@ func needing(t *testing.T, millicores int64) (*world, *kubelets) {
 		if w.agents.nodes[node].reply.Instances[0].Resources.CpuMillicores < millicores {
 			held = 4 * time.Second
 		}
+
 		h := &agentpb.HistoryReply{Instance: r.GetInstance(), Remembered: r.GetSince()}
 		for at := r.GetSince().AsTime().Truncate(length); !at.Add(length).After(w.clock); at = at.Add(length) {
 			h.Steps = append(h.Steps, &agentpb.HistoryStep{
-				Start: timestamppb.New(at), Length: durationpb.New(length), Statements: true, Calls: 1000, P99: durationpb.New(5 * time.Millisecond),
-				Waits: map[string]*durationpb.Duration{"throttled": durationpb.New(held)}, Unread: &agentpb.Unread{},
+				Start:      timestamppb.New(at),
+				Length:     durationpb.New(length),
+				Statements: true,
+				Calls:      1000,
+				P99:        durationpb.New(5 * time.Millisecond),
+				Waits:      map[string]*durationpb.Duration{"throttled": durationpb.New(held)},
+				Unread:     &agentpb.Unread{},
 			})
 		}
 		return h, nil
@@ -49,27 +55,35 @@ func needing(t *testing.T, millicores int64) (*world, *kubelets) {
 func cpu(limit string) func(*v1alpha1.InstanceResize) {
 	return func(z *v1alpha1.InstanceResize) {
 		q := resource.MustParse(limit)
-		z.Spec.Resources, z.Spec.Target.Pods = v1alpha1.ResizeResources{CPU: &q}, []string{"pg-1"}
+		z.Spec.Resources = v1alpha1.ResizeResources{CPU: &q}
+		z.Spec.Target.Pods = []string{"pg-1"}
 	}
 }
 
 func TestCPUIsTakenAwayInSteps(t *testing.T) {
 	w, k := needing(t, 0)
-	w.newResize(cpu("500m"), func(z *v1alpha1.InstanceResize) { z.Name, z.UID, z.Spec.DryRun = "plan", "plan", true })
+	w.newResize(cpu("500m"), func(z *v1alpha1.InstanceResize) {
+		z.Name = "plan"
+		z.UID = "plan"
+		z.Spec.DryRun = true
+	})
 	w.resizeTurn("plan")
 	require.Equal(t, "from cpu 1 to cpu 500m in 4 steps", w.resized("plan").Status.Targets[0].Message)
 	w.newResize(cpu("500m"))
-	began, last := w.clock, 0
+	began := w.clock
+	last := 0
 	for !lifecycle.ResizeFinished(w.resized("grow").Status.Phase) {
 		w.resizeTurn("grow")
 		if len(k.cpus) > last && last > 0 {
 			require.GreaterOrEqual(t, w.clock.Sub(began), 10*time.Second, "a whole step is measured before the next")
 		}
 		if len(k.cpus) > last {
-			began, last = w.clock, len(k.cpus)
+			began = w.clock
+			last = len(k.cpus)
 		}
 		w.after(time.Second)
 	}
+
 	z := w.resized("grow")
 	require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase, "%+v", z.Status)
 	require.Equal(t, []string{"800m", "640m", "520m", "500m"}, k.cpus)
@@ -96,7 +110,8 @@ func TestThrottlingRollsBackACPUDecrease(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase)
 	require.Equal(t, []string{"800m", "640m", "520m", "1"}, k.cpus, "in one step")
 	require.Equal(t, map[string]crdtypes.ResizeState{"pg-1": "RolledBack", "pg-2": "Pending"}, states(z))
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"pg-1" violated a guard at cpu 520m: throttled 40% for 10s (limit: 10%)`, "all changes were rolled back")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady,
+		`"pg-1" violated a guard at cpu 520m: throttled 40% for 10s (limit: 10%)`, "all changes were rolled back")
 }
 
 func TestThrottledInstanceIsNotShrunk(t *testing.T) {
@@ -104,7 +119,8 @@ func TestThrottledInstanceIsNotShrunk(t *testing.T) {
 	w.newResize(cpu("500m"))
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeRefused, z.Status.Phase)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, lifecycle.ReasonNotSteady, "40% for 1m", "already throttled")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, lifecycle.ReasonNotSteady, "40% for 1m",
+		"already throttled")
 	require.Empty(t, k.order)
 
 	w, k = needing(t, 2000)
@@ -120,7 +136,8 @@ func TestCPUDecreaseNeedsMeasurements(t *testing.T) {
 	w.agents.remember = nil
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "NotMeasured", `no measurements of "pg-1" at cpu 800m`)
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "NotMeasured",
+		`no measurements of "pg-1" at cpu 800m`)
 	require.Equal(t, []string{"800m", "1"}, k.cpus)
 }
 
@@ -155,6 +172,7 @@ func TestTheAgentTakesCPUAwayInStepsAsWell(t *testing.T) {
 			require.Equal(t, []int64{960, 770, 620, 600}, sizes)
 			continue
 		}
+
 		require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase, "%+v", z.Status)
 		require.Equal(t, []int64{960, 770, 620, 1200}, sizes)
 	}
@@ -195,7 +213,8 @@ func TestLostAgentResponseIsNotAnExternalChange(t *testing.T) {
 		for _, away := range []time.Duration{time.Second, 80 * time.Second} {
 			w, k := needing(t, 0)
 			k.refuse = func(string, bool) error { return errors.New("the server could not find the requested resource") }
-			asked, node := 0, w.agents.nodes["n1"]
+			asked := 0
+			node := w.agents.nodes["n1"]
 			w.agents.late = func(_ string, r *agentpb.ApplyRequest) error {
 				if r.GetSize() == nil || r.GetDryRun() {
 					return nil
@@ -220,9 +239,11 @@ func TestLostAgentResponseIsNotAnExternalChange(t *testing.T) {
 				}
 			}
 			z := w.resized("grow")
-			want, phase := int64(500), v1alpha1.ResizeDone
+			want := int64(500)
+			phase := v1alpha1.ResizeDone
 			if n == 1 && away > time.Minute { // later ones are waited for as long as one that is not measured
-				want, phase = 1000, v1alpha1.ResizeRolledBack
+				want = 1000
+				phase = v1alpha1.ResizeRolledBack
 			}
 			require.Equal(t, phase, z.Status.Phase, "%d %v: %+v", n, away, z.Status)
 			require.Equal(t, want, node.reply.Instances[0].Resources.CpuMillicores)
@@ -241,7 +262,8 @@ func TestACrashBetweenStepsSkipsNone(t *testing.T) {
 					w.newResize(cpu("500m"))
 					c := &crashAt{n: n, after: after}
 					patch := w.hooks.SubResourcePatch
-					w.hooks.SubResourcePatch = func(ctx context.Context, cl client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+					w.hooks.SubResourcePatch = func(ctx context.Context, cl client.Client, sub string, o client.Object, p client.Patch,
+						opts ...client.SubResourcePatchOption) error {
 						hit := c.hit()
 						if hit && !after {
 							return errCrash
@@ -261,15 +283,18 @@ func TestACrashBetweenStepsSkipsNone(t *testing.T) {
 						}
 						if len(k.cpus) > asked {
 							require.True(t, asked == 0 || k.cpus[asked] == "1" || w.clock.Sub(began) >= 10*time.Second, "%v", k.cpus)
-							asked, began = len(k.cpus), w.clock
+							asked = len(k.cpus)
+							began = w.clock
 						} else if err == nil && was == crdtypes.TargetSoaking {
 							// Until the next measurement, each turn would repeat the same progress update.
 							w.clock = w.clock.Truncate(10 * time.Second).Add(9 * time.Second)
 						}
 					}
+
 					if c.step >= n {
 						writes = n + 1
 					}
+
 					want := []string{"800m", "640m", "520m", "500m"}
 					if need > 0 {
 						want[3] = "1"

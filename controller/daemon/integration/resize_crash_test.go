@@ -23,12 +23,18 @@ func TestACrashDuringAResizeIsCarriedOn(t *testing.T) {
 					w := newWorld(t)
 					k := newKubelets(w)
 					if stuck {
-						k.stuck["pg-2"] = corev1.PodCondition{Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: "Infeasible"}
+						k.stuck["pg-2"] = corev1.PodCondition{
+							Type:   corev1.PodResizePending,
+							Status: corev1.ConditionTrue,
+							Reason: "Infeasible",
+						}
 					}
+
 					w.newResize()
 					c := &crashAt{n: n, after: after}
 					patch := w.hooks.SubResourcePatch
-					w.hooks.SubResourcePatch = func(ctx context.Context, cl client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+					w.hooks.SubResourcePatch = func(ctx context.Context, cl client.Client, sub string, o client.Object, p client.Patch,
+						opts ...client.SubResourcePatchOption) error {
 						hit := c.hit()
 						if hit && !after {
 							return errCrash
@@ -50,13 +56,17 @@ func TestACrashDuringAResizeIsCarriedOn(t *testing.T) {
 						}
 						w.after(time.Second)
 					}
-					want, phase := "2Gi/2Gi", v1alpha1.ResizeDone
+
+					want := "2Gi/2Gi"
+					phase := v1alpha1.ResizeDone
 					if stuck {
-						want, phase = "1Gi/1Gi", v1alpha1.ResizeRolledBack
+						want = "1Gi/1Gi"
+						phase = v1alpha1.ResizeRolledBack
 					}
 					if c.step >= n {
 						steps = n + 1
 					}
+
 					require.Equal(t, phase, w.resized("grow").Status.Phase)
 					for i := range 3 {
 						require.Equal(t, want, w.memory(i))

@@ -38,10 +38,18 @@ func TestEachTurnOfAResizeWaitsForTheOthers(t *testing.T) {
 		}
 	}
 	for says, c := range map[string]struct{ lose, back func(*world) }{
-		`pod "pg-0" in the same database cluster is not ready`:                                                {readiness(corev1.ConditionFalse), readiness(corev1.ConditionTrue)},
-		`pod "pg-0" in the same database cluster is affected by a fault`:                                      {fault("active"), fault("ended")},
-		`pod "pg-0" in the same database cluster does not respond to its agent: timeout: no answer within 2s`: {func(w *world) { w.says(0, "") }, func(w *world) { w.says(0, "primary") }},
-		`is labeled as a primary, but its server reports that it is a replica`:                                {func(w *world) { w.says(0, "replica") }, func(w *world) { w.says(0, "primary") }},
+		`pod "pg-0" in the same database cluster is not ready`: {
+			readiness(corev1.ConditionFalse), readiness(corev1.ConditionTrue),
+		},
+		`pod "pg-0" in the same database cluster is affected by a fault`: {
+			fault("active"), fault("ended"),
+		},
+		`pod "pg-0" in the same database cluster does not respond to its agent: timeout: no answer within 2s`: {
+			func(w *world) { w.says(0, "") }, func(w *world) { w.says(0, "primary") },
+		},
+		`is labeled as a primary, but its server reports that it is a replica`: {
+			func(w *world) { w.says(0, "replica") }, func(w *world) { w.says(0, "primary") },
+		},
 	} {
 		t.Run(says, func(t *testing.T) {
 			w := asked(t)
@@ -51,8 +59,10 @@ func TestEachTurnOfAResizeWaitsForTheOthers(t *testing.T) {
 			for range 3 {
 				w.after(waitAgain)
 				w.resizeTurn("grow")
-				requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting", `"pg-2" is waiting: `, says)
+				requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting",
+					`"pg-2" is waiting: `, says)
 			}
+
 			require.Equal(t, []string{"pg-1"}, slices.Compact(k.order))
 			c.back(w)
 			require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
@@ -67,7 +77,8 @@ func TestTheFirstTurnOfAResizeWaitsForTheOthers(t *testing.T) {
 	w.newResize(shrinking)
 	w.resizeTurn("grow")
 	waits := w.resized("grow")
-	requireCondition(t, waits.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting", `"pg-1" is waiting: pod "pg-0" in the same database cluster is not ready`)
+	requireCondition(t, waits.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting",
+		`"pg-1" is waiting: pod "pg-0" in the same database cluster is not ready`)
 	w.after(waitAgain)
 	w.resizeTurn("grow")
 	require.Equal(t, waits.ResourceVersion, w.resized("grow").ResourceVersion, "nothing is written while it waits")
@@ -82,7 +93,8 @@ func TestResizeDoesNotWaitForUnschedulablePods(t *testing.T) {
 	w := newWorld(t)
 	newKubelets(w)
 	p := w.pod(0)
-	p.Spec.NodeName, p.Status = "", corev1.PodStatus{Phase: corev1.PodPending}
+	p.Spec.NodeName = ""
+	p.Status = corev1.PodStatus{Phase: corev1.PodPending}
 	w.update(p)
 	w.newResize(shrinking, func(z *v1alpha1.InstanceResize) { z.Spec.Target.Pods = []string{"pg-1"} })
 	require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase, "it may be what makes room")
@@ -121,7 +133,8 @@ func TestAResizeWaitsForARoleThatWasKnown(t *testing.T) {
 			n.reply.Instances[0].Active = nil
 		}
 	})
-	requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting", `"pg-2" was a replica, but its role is now unknown`)
+	requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting",
+		`"pg-2" was a replica, but its role is now unknown`)
 	require.Equal(t, []string{"pg-1"}, slices.Compact(k.order))
 }
 
@@ -137,7 +150,8 @@ func TestResizeDoesNotWaitForAnUnreportedRole(t *testing.T) {
 	w.newResize(func(z *v1alpha1.InstanceResize) { z.Spec.Approval = v1alpha1.ApprovalPrimary })
 	w.resizeTurn("grow")
 	w.resizeTurn("grow")
-	requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonApproval, `instance "pg-0" is waiting for approval`)
+	requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonApproval,
+		`instance "pg-0" is waiting for approval`)
 	z := w.resized("grow")
 	z.Spec.Approved = []string{"pg-0", "pg-2"}
 	w.update(z)

@@ -80,6 +80,7 @@ func TestGrowthSkipsAFailedMember(t *testing.T) {
 				w.resizeTurn("grow")
 				w.after(5 * time.Second)
 			}
+
 			c.fail(w)
 			z := w.resizeAll()
 			require.Equal(t, map[string]crdtypes.ResizeState{"pg-0": "Verified", "pg-1": "Verified", "pg-2": "Skipped"}, states(z))
@@ -149,7 +150,8 @@ func TestFollowerWaitsOnlyForAHealthyMember(t *testing.T) {
 func TestGrowthThatRestartsReplicasSparesThePrimary(t *testing.T) {
 	w := newWorld(t)
 	k := newKubelets(w)
-	k.restarts["pg-1"], k.restarts["pg-2"] = true, true
+	k.restarts["pg-1"] = true
+	k.restarts["pg-2"] = true
 	w.newResize()
 	require.Equal(t, map[string]crdtypes.ResizeState{"pg-0": "Pending", "pg-1": "Skipped", "pg-2": "Failed"}, states(w.resizeAll()))
 }
@@ -222,6 +224,7 @@ func TestDecreaseEndsWithItsLostNode(t *testing.T) {
 		w.resizeTurn("grow")
 		w.stateAfter(5 * time.Second)
 	}
+
 	require.Equal(t, crdtypes.TargetSoaking, states(w.resized("grow"))["pg-1"], "%+v", w.resized("grow").Status)
 	k.stuck["pg-1"] = corev1.PodCondition{Type: corev1.PodResizeInProgress, Status: corev1.ConditionTrue}
 	w.losesNode()
@@ -229,6 +232,7 @@ func TestDecreaseEndsWithItsLostNode(t *testing.T) {
 		w.stateAfter(5 * time.Second)
 		w.resizeTurn("grow")
 	}
+
 	require.True(t, lifecycle.ResizeFinished(w.resized("grow").Status.Phase), "%+v", w.resized("grow").Status)
 	require.Equal(t, "1Gi/1Gi", w.memory(1))
 }

@@ -25,7 +25,8 @@ func TestAResizeEndsInTimeAndItsCacheAlwaysFits(t *testing.T) {
 			w := newWorld(t)
 			k := newKubelets(w)
 			n := w.agents.nodes["n1"]
-			n.cache, n.slow = 600<<20, draw.IntN(20)
+			n.cache = 600 << 20
+			n.slow = draw.IntN(20)
 			fits := func(when string) {
 				require.Less(t, n.cache, n.reply.Instances[0].Resources.MemoryLimitBytes, when)
 			}
@@ -37,7 +38,9 @@ func TestAResizeEndsInTimeAndItsCacheAlwaysFits(t *testing.T) {
 				reason := []string{corev1.PodReasonDeferred, corev1.PodReasonInfeasible}[draw.IntN(2)]
 				k.stuck["pg-1"] = corev1.PodCondition{Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: reason}
 			}
-			silent, again := time.Duration(draw.IntN(90))*time.Second, time.Duration(draw.IntN(300))*time.Second
+
+			silent := time.Duration(draw.IntN(90)) * time.Second
+			again := time.Duration(draw.IntN(300)) * time.Second
 			to := []string{"256Mi", "512Mi", "2Gi", "4Gi"}[draw.IntN(4)]
 			w.newResize(following(to))
 			// The change, the wait for measurements after the soak, and the rollback can each time out.
@@ -54,6 +57,7 @@ func TestAResizeEndsInTimeAndItsCacheAlwaysFits(t *testing.T) {
 				fits("limits")
 				w.after(2 * time.Second)
 			}
+
 			z := w.resized("grow")
 			t.Logf("to %s in %v: %s", to, w.clock.Sub(began), z.Status.Phase)
 			if z.Status.Phase == v1alpha1.ResizeDone {

@@ -104,6 +104,7 @@ func TestOnlyTheFirstPodOfAnUnknownOwnerIsObserved(t *testing.T) {
 				requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse,
 					reasonRunning, "1m0s", c.kind)
 			}
+
 			began := w.clock
 			require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
 			require.Less(t, w.clock.Sub(began), 5*time.Second)
@@ -156,6 +157,7 @@ func TestUnknownOperatorIsTriedOnOneMemberAtATime(t *testing.T) {
 		w.resizeTurn("first")
 		w.resizeTurn("grow")
 	}
+
 	require.Equal(t, []string{"pg-1"}, slices.Compact(k.order))
 	w.finish("first")
 	w.finish("grow")

@@ -153,6 +153,7 @@ func TestAPinWaitsForAnExperimentInItsCluster(t *testing.T) {
 	requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting", "lag")
 
 	w.abort()
-	requireCondition(t, w.turnsOf("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Aborted", "nothing was changed")
+	requireCondition(t, w.turnsOf("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Aborted",
+		"nothing was changed")
 	require.Zero(t, agent.requests)
 }

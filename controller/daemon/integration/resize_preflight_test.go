@@ -167,6 +167,7 @@ func TestResizeYieldsOnlyToWhatAVPAControls(t *testing.T) {
 				w.createFromYAML("{apiVersion: autoscaling.k8s.io/v1, kind: VerticalPodAutoscaler, "+
 					"metadata: {name: v%d}, spec: {%s}}", i, spec)
 			}
+
 			w.newResize()
 			if z := w.resizeAll(); c.controls {
 				requireResizeRejected(t, z, "ManagedByVPA", `"v0" controls the memory of container "server"`)

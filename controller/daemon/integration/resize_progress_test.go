@@ -20,8 +20,10 @@ import (
 func TestPercentFallsOnlyWhileAResizeIsTakenBack(t *testing.T) {
 	for need, end := range map[int64]int32{0: 100, 600: 0} {
 		w, _ := needing(t, need)
-		w.newResize(cpu("500m"), soaks("2m", crdtypes.GuardLimit{MaxThrottled: "10%"}), func(z *v1alpha1.InstanceResize) { z.Spec.Target.Pods = nil })
-		last, seen := int32(0), map[int32]bool{}
+		w.newResize(cpu("500m"), soaks("2m", crdtypes.GuardLimit{MaxThrottled: "10%"}),
+			func(z *v1alpha1.InstanceResize) { z.Spec.Target.Pods = nil })
+		last := int32(0)
+		seen := map[int32]bool{}
 		for !lifecycle.ResizeFinished(w.resized("grow").Status.Phase) {
 			w.resizeTurn("grow")
 			z := w.resized("grow")
@@ -29,9 +31,11 @@ func TestPercentFallsOnlyWhileAResizeIsTakenBack(t *testing.T) {
 			if back := strings.Contains(says, "rolling back") || strings.Contains(says, "rolled back"); !back {
 				require.GreaterOrEqual(t, z.Status.Percent, last)
 			}
-			last, seen[z.Status.Percent] = z.Status.Percent, true
+			last = z.Status.Percent
+			seen[z.Status.Percent] = true
 			w.after(time.Second)
 		}
+
 		require.Equal(t, end, last)
 		require.Greater(t, len(seen), 5)
 	}
@@ -43,13 +47,16 @@ func TestProgressUpdatesNeedFewWrites(t *testing.T) {
 	in.Resources.MemoryInUseBytes = 300<<20 + 5
 	writes := 0
 	patch := w.hooks.SubResourcePatch
-	w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+	w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch,
+		opts ...client.SubResourcePatchOption) error {
 		if sub == "status" {
 			writes++
 		}
 		return patch(ctx, c, sub, o, p, opts...)
 	}
-	w.newResize(soaks("10m", crdtypes.GuardLimit{MaxThrottled: "10%"}), func(z *v1alpha1.InstanceResize) { z.Spec.Target.Pods = []string{"pg-1"} })
+	w.newResize(soaks("10m", crdtypes.GuardLimit{MaxThrottled: "10%"}), func(z *v1alpha1.InstanceResize) {
+		z.Spec.Target.Pods = []string{"pg-1"}
+	})
 	for i := range 600 {
 		cores := float64(i) / 1000
 		in.Load = &agentpb.Load{CpuCores: &cores, P99: durationpb.New(time.Duration(i) * time.Millisecond)}
@@ -66,6 +73,7 @@ func TestProgressUpdatesNeedFewWrites(t *testing.T) {
 		}
 		w.after(time.Second)
 	}
+
 	require.InDelta(t, 600/5, writes, 5)
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase)

@@ -72,6 +72,7 @@ func TestAResizeThatWaitsForAPromotedPodSurvivesAFailedQuery(t *testing.T) {
 		w.after(10 * time.Second)
 		w.resizeTurn("grow")
 	}
+
 	w.agents.remember = nil
 	w.after(10 * time.Second)
 	w.resizeTurn("grow")
@@ -106,6 +107,7 @@ func TestAResizeOfReplicasThatHasNotStartedSelectsItsTargetsAgain(t *testing.T) 
 		pod.Labels["role"] = role
 		w.update(pod)
 	}
+
 	z := w.resized("grow")
 	z.Spec.Suspend = false
 	w.update(z)

@@ -40,7 +40,11 @@ func (w *world) cgroupOf(node string) *agentpb.Resources {
 }
 
 func resizeOfPods(name string, pods ...string) func(*v1alpha1.InstanceResize) {
-	return func(z *v1alpha1.InstanceResize) { z.Name, z.UID, z.Spec.Target.Pods = name, types.UID(name), pods }
+	return func(z *v1alpha1.InstanceResize) {
+		z.Name = name
+		z.UID = types.UID(name)
+		z.Spec.Target.Pods = pods
+	}
 }
 
 func requireResizeRejected(t *testing.T, z *v1alpha1.InstanceResize, reason string, says ...string) {

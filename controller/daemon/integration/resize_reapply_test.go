@@ -62,6 +62,7 @@ func (w *reapplyWorld) recreate(i int, change ...func(*corev1.Pod)) {
 	for _, c := range change {
 		c(pod)
 	}
+
 	require.NoError(w, w.kube.Create(w.Context(), pod))
 	w.seesAnew(i)
 	w.kubelets.sync(pod.Name)
@@ -93,10 +94,12 @@ func (w *reapplyWorld) settle(names ...string) {
 			w.reapply()
 			w.again(name)
 		}
+
 		running := 0
 		for _, z := range w.attempts() {
 			if z.UID == "" { // the fake API server sets neither
-				z.UID, z.CreationTimestamp = types.UID(z.Name), metav1.NewTime(w.clock)
+				z.UID = types.UID(z.Name)
+				z.CreationTimestamp = metav1.NewTime(w.clock)
 				require.NoError(w, w.kube.Update(w.Context(), &z))
 			}
 			if !lifecycle.ResizeFinished(z.Status.Phase) {
@@ -104,6 +107,7 @@ func (w *reapplyWorld) settle(names ...string) {
 			}
 			w.again(z.Name)
 		}
+
 		require.LessOrEqual(w, running, 1, "one pod at a time")
 		w.after(5 * time.Second)
 	}
@@ -135,7 +139,9 @@ func TestReapplyUsesTheLastSizeOfEachResource(t *testing.T) {
 	})
 	w.after(time.Minute)
 	w.newResize(func(z *v1alpha1.InstanceResize) {
-		z.Name, z.UID, z.Spec.Resources.Memory = "later", "ssssssss", new(resource.MustParse("3Gi"))
+		z.Name = "later"
+		z.UID = "ssssssss"
+		z.Spec.Resources.Memory = new(resource.MustParse("3Gi"))
 	})
 	w.finish("later")
 	for range 2 {
@@ -151,7 +157,9 @@ func TestReapplyRemembersTheTemplateSizeOfAPodThatWasResizedAgain(t *testing.T) 
 	w.recreate(1)
 	w.settle("grow")
 	w.newResize(func(z *v1alpha1.InstanceResize) {
-		z.Name, z.UID, z.Spec.Resources.Memory = "later", "ssssssss", new(resource.MustParse("3Gi"))
+		z.Name = "later"
+		z.UID = "ssssssss"
+		z.Spec.Resources.Memory = new(resource.MustParse("3Gi"))
 	})
 	w.finish("later")
 	w.recreate(1)
@@ -258,7 +266,9 @@ func TestReapplyDoesNotOverwriteANewerSize(t *testing.T) {
 	w.recreate(0)
 	w.settle("grow")
 	w.newResize(func(z *v1alpha1.InstanceResize) {
-		z.Name, z.UID, z.Spec.Resources.Memory = "later", "ssssssss", new(resource.MustParse("3Gi"))
+		z.Name = "later"
+		z.UID = "ssssssss"
+		z.Spec.Resources.Memory = new(resource.MustParse("3Gi"))
 		z.Spec.Approved = []string{"pg-0"}
 	})
 	w.finish("later")
@@ -288,6 +298,7 @@ func TestLostSizeShowsThePatchToTheOwner(t *testing.T) {
 	for len(w.events.Events) > 0 {
 		<-w.events.Events
 	}
+
 	_, z := w.again("grow")
 	require.Equal(t, patch, z.Status.Targets[0].OwnerPatch)
 	w.requireLost("spec.resize.reapply", patch)
@@ -296,7 +307,8 @@ func TestLostSizeShowsThePatchToTheOwner(t *testing.T) {
 
 func TestGrowthIsReappliedWithoutWaitingForTheServer(t *testing.T) {
 	w := newReapplyWorld(t, ownedByStatefulSet, func(z *v1alpha1.InstanceResize) {
-		z.Spec.Approval, z.Spec.Approved = v1alpha1.ApprovalPrimary, []string{"pg-0"}
+		z.Spec.Approval = v1alpha1.ApprovalPrimary
+		z.Spec.Approved = []string{"pg-0"}
 	})
 	w.recreate(0, func(p *corev1.Pod) { p.Status.Conditions[0].Status = corev1.ConditionFalse })
 	w.settle("grow")
@@ -307,14 +319,17 @@ func TestADecreaseIsReappliedOnlyOnRequest(t *testing.T) {
 	w := newReapplyWorld(t, ownedByStatefulSet)
 	w.after(time.Minute)
 	w.newResize(func(z *v1alpha1.InstanceResize) {
-		z.Name, z.UID, z.Spec.Resources.Memory = "less", "ssssssss", new(resource.MustParse("768Mi"))
+		z.Name = "less"
+		z.UID = "ssssssss"
+		z.Spec.Resources.Memory = new(resource.MustParse("768Mi"))
 		z.Spec.Target.Pods = []string{"pg-1"}
 	})
 	w.finish("less")
 	w.recreate(1)
 	w.settle("less")
 	require.Empty(t, w.attempts())
-	requireCondition(t, w.resized("less").Status.Conditions, v1alpha1.ResizeKept, metav1.ConditionFalse, reasonTemplateSize, "it is a decrease")
+	requireCondition(t, w.resized("less").Status.Conditions, v1alpha1.ResizeKept, metav1.ConditionFalse, reasonTemplateSize,
+		"it is a decrease")
 
 	w.setReapply(true)
 	w.settle("less")
@@ -328,7 +343,9 @@ func TestTheCacheIsReappliedAfterTheLimit(t *testing.T) {
 	}
 	w.after(time.Minute)
 	w.newResize(func(z *v1alpha1.InstanceResize) {
-		z.Name, z.UID, z.Spec.Resources.Memory = "cache", "ssssssss", new(resource.MustParse("3Gi"))
+		z.Name = "cache"
+		z.UID = "ssssssss"
+		z.Spec.Resources.Memory = new(resource.MustParse("3Gi"))
 		z.Spec.Cache = v1alpha1.CacheFollow
 	})
 	w.finish("cache")
@@ -367,7 +384,10 @@ func TestAPlanSaysIfGrowthWillNotLast(t *testing.T) {
 		w := newWorld(t)
 		newKubelets(w)
 		prepare(w)
-		w.newResize(func(z *v1alpha1.InstanceResize) { z.Spec.DryRun, z.Spec.Target.Pods = true, []string{"pg-1"} })
+		w.newResize(func(z *v1alpha1.InstanceResize) {
+			z.Spec.DryRun = true
+			z.Spec.Target.Pods = []string{"pg-1"}
+		})
 		require.Regexp(t, want, w.resizeAll().Status.Targets[0].Warning)
 	}
 }

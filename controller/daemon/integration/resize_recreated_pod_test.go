@@ -30,7 +30,8 @@ func (w *world) seesAnew(i int) {
 	w.Helper()
 	p := w.pod(i)
 	in := w.agents.nodes[p.Spec.NodeName].reply.Instances[0]
-	in.PodUid, in.Resources = string(p.UID), &agentpb.Resources{CpuMillicores: 1000, MemoryLimitBytes: 1 << 30}
+	in.PodUid = string(p.UID)
+	in.Resources = &agentpb.Resources{CpuMillicores: 1000, MemoryLimitBytes: 1 << 30}
 }
 
 // again gives a resize that is over a turn.
@@ -87,10 +88,14 @@ func TestRecreatedPodIsReportedOnItsResize(t *testing.T) {
 	require.Equal(t, []float64{1}, w.gauge(lost))
 	says, err := resize.LostSizes(t.Context(), w.r.Kube)
 	require.NoError(t, err)
-	require.Equal(t, map[types.NamespacedName]string{{Namespace: "db", Name: "pg-1"}: "was recreated with the size in its template (memory 1Gi); the resize requested memory 2Gi"}, says)
+	require.Equal(t, map[types.NamespacedName]string{
+		{Namespace: "db", Name: "pg-1"}: "was recreated with the size in its template (memory 1Gi); the resize requested memory 2Gi",
+	}, says)
 
 	w.newResize(func(z *v1alpha1.InstanceResize) {
-		z.Name, z.UID, z.Spec.Target.Pods = "again", "ssssssss", []string{"pg-1"}
+		z.Name = "again"
+		z.UID = "ssssssss"
+		z.Spec.Target.Pods = []string{"pg-1"}
 	})
 	w.finish("again")
 	after, z = w.again("grow")
@@ -106,15 +111,19 @@ func TestLastResizeDefinesTheExpectedSize(t *testing.T) {
 	w.finish("grow")
 	w.after(time.Minute)
 	w.newResize(func(z *v1alpha1.InstanceResize) {
-		z.Name, z.UID, z.Spec.Resources.Memory = "later", "ssssssss", new(resource.MustParse("3Gi"))
+		z.Name = "later"
+		z.UID = "ssssssss"
+		z.Spec.Resources.Memory = new(resource.MustParse("3Gi"))
 	})
 	w.finish("later")
 	w.madeAnew(2)
 	w.seesAnew(2)
 	_, z := w.again("grow")
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeKept, metav1.ConditionFalse, reasonTemplateSize, "with the size in its template (cpu 1); the resize requested cpu 2")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeKept, metav1.ConditionFalse, reasonTemplateSize,
+		"with the size in its template (cpu 1); the resize requested cpu 2")
 	_, z = w.again("later")
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeKept, metav1.ConditionFalse, reasonTemplateSize, "(memory 1Gi); the resize requested memory 3Gi")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeKept, metav1.ConditionFalse, reasonTemplateSize,
+		"(memory 1Gi); the resize requested memory 3Gi")
 
 	require.NoError(t, w.kube.Delete(t.Context(), w.pod(2)))
 	_, z = w.again("later")

@@ -27,8 +27,14 @@ func givenAway(t *testing.T, qos corev1.PodQOSClass) (*world, *kubelets) {
 		}
 		w.update(pod)
 	}
+
 	k.full = map[string]resource.Quantity{"pg-1": resource.MustParse("512Mi")}
-	k.stuck["pg-2"] = corev1.PodCondition{Type: corev1.PodResizeInProgress, Status: corev1.ConditionTrue, Reason: "Error", Message: "usage above limit"}
+	k.stuck["pg-2"] = corev1.PodCondition{
+		Type:    corev1.PodResizeInProgress,
+		Status:  corev1.ConditionTrue,
+		Reason:  "Error",
+		Message: "usage above limit",
+	}
 	return w, k
 }
 
@@ -39,7 +45,8 @@ func TestLimitRollsBackOnAFullNode(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase, "%+v", z.Status.Targets)
 	require.Equal(t, "1Gi/1Gi", w.memory(1), "both are asked for")
 	require.EqualValues(t, 1<<30, w.agents.nodes["n1"].reply.Instances[0].Resources.MemoryLimitBytes)
-	require.Contains(t, z.Status.Targets[0].Message, "the requests will be updated when the node has capacity: kubelet: PodResizePending Deferred: no room")
+	require.Contains(t, z.Status.Targets[0].Message,
+		"the requests will be updated when the node has capacity: kubelet: PodResizePending Deferred: no room")
 	require.Equal(t, "100m", w.pod(1).Spec.Containers[0].Resources.Requests.Cpu().String(), "it never went with its limit")
 	require.NotContains(t, k.order, "pg-0")
 
@@ -87,7 +94,8 @@ func TestLimitsAndRequestsChangeTogetherIfRequired(t *testing.T) {
 
 		asked++
 		if asked == 2 {
-			return apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, pod, errors.New("memory max limit to request ratio per Container is 1"))
+			return apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, pod,
+				errors.New("memory max limit to request ratio per Container is 1"))
 		}
 
 		return nil
@@ -99,9 +107,14 @@ func TestLimitsAndRequestsChangeTogetherIfRequired(t *testing.T) {
 
 func TestAGuaranteedPodWaitsForRoomAndItsPlanSaysSo(t *testing.T) {
 	w, _ := givenAway(t, corev1.PodQOSGuaranteed)
-	w.newResize(shrinking, func(z *v1alpha1.InstanceResize) { z.Name, z.UID, z.Spec.DryRun = "plan", "plan", true })
+	w.newResize(shrinking, func(z *v1alpha1.InstanceResize) {
+		z.Name = "plan"
+		z.UID = "plan"
+		z.Spec.DryRun = true
+	})
 	w.resizeTurn("plan")
-	require.Contains(t, w.resized("plan").Status.Targets[0].Message, "the pod is Guaranteed, so other pods can use the released resources immediately")
+	require.Contains(t, w.resized("plan").Status.Targets[0].Message,
+		"the pod is Guaranteed, so other pods can use the released resources immediately")
 	w.newResize()
 	w.resizeTurn("grow")
 	require.NotContains(t, w.resized("grow").Status.Targets[1].Message, "Guaranteed", "who grows gives up nothing")
@@ -111,7 +124,8 @@ func TestAGuaranteedPodWaitsForRoomAndItsPlanSaysSo(t *testing.T) {
 	w.newResize(shrinking)
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeFailed, z.Status.Phase)
-	require.Contains(t, z.Status.Targets[0].Message, "failed to roll back to memory 1Gi: kubelet: PodResizePending Deferred: no room; the kubelet will retry when the node has capacity")
+	require.Contains(t, z.Status.Targets[0].Message,
+		"failed to roll back to memory 1Gi: kubelet: PodResizePending Deferred: no room; the kubelet will retry when the node has capacity")
 	k.full = nil
 	k.sync("pg-1")
 	w.after(time.Second)

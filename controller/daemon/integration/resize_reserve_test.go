@@ -29,6 +29,7 @@ func TestReservationLastsWhileRollbackIsPossible(t *testing.T) {
 	for _, n := range w.agents.nodes {
 		n.reply.Pool = &agentpb.Pool{Class: "dedicated"}
 	}
+
 	k.refuse = func(pod string, dry bool) error {
 		if !dry {
 			require.EqualValues(t, 1<<30, w.agents.nodes["n"+pod[3:]].reserved.GetSize().GetMemoryBytes(), "before the limit shrinks")
@@ -48,6 +49,7 @@ func TestReservationLastsWhileRollbackIsPossible(t *testing.T) {
 				require.Equal(t, reserveFor, kept.GetPeriod().AsDuration(), "%s is %s", x.Pod, x.State)
 			}
 		}
+
 		if over {
 			require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase)
 			// Once a minute for nine, six and three minutes, and once more to free it.
@@ -78,12 +80,14 @@ func TestAnAgentThatIsStartedAgainIsAskedAtOnceToKeepRoom(t *testing.T) {
 		w.after(time.Second)
 	}
 	require.NotNil(t, n.reserved)
-	n.session, n.reserved = 2, nil
+	n.session = 2
+	n.reserved = nil
 	w.resizeTurn("grow")
 	require.NotNil(t, n.reserved)
 
 	// One that does not answer is asked again soon, and holds nothing up.
-	n.session, n.reserved = 3, nil
+	n.session = 3
+	n.reserved = nil
 	w.agents.hook = func(_ string, r *agentpb.ApplyRequest) error {
 		if r.GetReserve() != nil {
 			return status.Error(codes.Unavailable, "it is being started")
@@ -122,7 +126,8 @@ func TestRoomIsKeptForWhatAKubeletIsAskedFor(t *testing.T) {
 	require.Equal(t, []string{"pg-1"}, k.order)
 	require.EqualValues(t, 2<<30, n.reserved.GetSize().GetMemoryBytes())
 
-	n.session, n.reserved = 2, nil
+	n.session = 2
+	n.reserved = nil
 	w.resizeTurn("grow")
 	require.EqualValues(t, 2<<30, n.reserved.GetSize().GetMemoryBytes(), "the next agent keeps it, too")
 	require.Equal(t, reserveFor, n.reserved.GetPeriod().AsDuration())

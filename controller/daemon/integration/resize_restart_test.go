@@ -46,9 +46,11 @@ func TestKillAfterAShrinkRollsBack(t *testing.T) {
 		}
 		w.after(time.Second)
 	}
+
 	z := w.resized("grow")
 	require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase, "%+v", z.Status)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Restarted", `"pg-2" restarted during the resize (OOMKilled)`, "all changes were rolled back")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Restarted",
+		`"pg-2" restarted during the resize (OOMKilled)`, "all changes were rolled back")
 	require.Equal(t, map[string]crdtypes.ResizeState{"pg-0": "Pending", "pg-1": "RolledBack", "pg-2": "RolledBack"}, states(z))
 	for i := range 3 {
 		require.Equal(t, "1Gi/1Gi", w.memory(i))
@@ -151,9 +153,11 @@ func TestKillAfterItsTurnRestoresMemory(t *testing.T) {
 		until func(*v1alpha1.InstanceResize) bool
 		ready corev1.ConditionStatus
 	}{
-		"while the next one is watched": {func(z *v1alpha1.InstanceResize) bool { return states(z)["pg-2"] == crdtypes.TargetSoaking }, corev1.ConditionFalse},
-		"while somebody is to approve":  {func(z *v1alpha1.InstanceResize) bool { return z.Status.Next == "pg-0" }, corev1.ConditionFalse},
-		"and is ready again soon":       {func(z *v1alpha1.InstanceResize) bool { return z.Status.Next == "pg-0" }, corev1.ConditionTrue},
+		"while the next one is watched": {
+			func(z *v1alpha1.InstanceResize) bool { return states(z)["pg-2"] == crdtypes.TargetSoaking }, corev1.ConditionFalse,
+		},
+		"while somebody is to approve": {func(z *v1alpha1.InstanceResize) bool { return z.Status.Next == "pg-0" }, corev1.ConditionFalse},
+		"and is ready again soon":      {func(z *v1alpha1.InstanceResize) bool { return z.Status.Next == "pg-0" }, corev1.ConditionTrue},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := watchful(t)
@@ -167,6 +171,7 @@ func TestKillAfterItsTurnRestoresMemory(t *testing.T) {
 				w.after(time.Second)
 				w.resizeTurn("grow")
 			}
+
 			require.Equal(t, crdtypes.TargetVerified, states(w.resized("grow"))["pg-1"])
 			w.after(2 * time.Minute)
 			w.killed(1)
@@ -175,7 +180,8 @@ func TestKillAfterItsTurnRestoresMemory(t *testing.T) {
 			w.update(pod)
 			z := w.resizeAll()
 			require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase, "%+v", z.Status)
-			requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Restarted", `"pg-1" restarted during the resize (OOMKilled)`, "all changes were rolled back")
+			requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Restarted",
+				`"pg-1" restarted during the resize (OOMKilled)`, "all changes were rolled back")
 			require.Equal(t, map[string]crdtypes.ResizeState{"pg-0": "Pending", "pg-1": "RolledBack", "pg-2": "RolledBack"}, states(z))
 			require.Equal(t, []string{"pg-1", "pg-2", "pg-1", "pg-2"}, k.order, "who was killed comes first")
 		})
@@ -200,7 +206,8 @@ func TestKillIsNotAnExternalChange(t *testing.T) {
 	w.resizeTurn("grow")
 	require.EqualValues(t, 512<<20, in.Resources.MemoryLimitBytes)
 	w.after(2 * agentLag)
-	in.ContainerId, in.Resources.MemoryLimitBytes = "second", 1<<30
+	in.ContainerId = "second"
+	in.Resources.MemoryLimitBytes = 1 << 30
 	w.resizeTurn("grow")
 	require.Equal(t, crdtypes.TargetSoaking, states(w.resized("grow"))["pg-1"])
 	w.after(time.Second)

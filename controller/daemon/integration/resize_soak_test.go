@@ -48,9 +48,11 @@ func TestFailedSoakRollsBack(t *testing.T) {
 		}
 		w.after(time.Second)
 	}
+
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"pg-2" violated a guard at memory 2Gi: p99 1s for`, "all changes were rolled back")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady,
+		`"pg-2" violated a guard at memory 2Gi: p99 1s for`, "all changes were rolled back")
 	require.Equal(t, []string{"pg-1", "pg-2", "pg-2", "pg-1"}, k.order)
 	require.Equal(t, "1Gi/1Gi", w.memory(1))
 	require.Equal(t, "1Gi/1Gi", w.memory(2))
@@ -77,7 +79,8 @@ func TestASoakIsRefusedWhereItCouldSeeNothing(t *testing.T) {
 	w.newResize(soaks("1m", crdtypes.GuardLimit{MaxP99: "100ms"}))
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeRefused, z.Status.Phase)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"pg-0" already violates a guard at its current size`)
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, lifecycle.ReasonNotSteady,
+		`"pg-0" already violates a guard at its current size`)
 	require.Empty(t, k.order)
 }
 
@@ -92,14 +95,17 @@ func TestLessMemoryIsWatchedForAWhile(t *testing.T) {
 		if !bears {
 			w.slowFrom("n1", w.clock.Add(time.Minute))
 		}
+
 		z := w.resizeAll()
 		if bears {
 			require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase, "%+v", z.Status)
 			require.GreaterOrEqual(t, w.clock.Sub(began), 3*guard.MemoryDuration)
 			continue
 		}
+
 		require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase, "%+v", z.Status)
-		requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady, `"pg-1" violated a guard at memory 512Mi: p99 1s for 30s (limit: 11ms)`, "all changes were rolled back")
+		requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonNotSteady,
+			`"pg-1" violated a guard at memory 512Mi: p99 1s for 30s (limit: 11ms)`, "all changes were rolled back")
 		require.Equal(t, []string{"pg-1", "pg-1"}, k.order)
 		require.Equal(t, "1Gi/1Gi", w.memory(1))
 	}
@@ -131,7 +137,8 @@ func TestSoakWithoutApplicableGuardsNeedsMeasurements(t *testing.T) {
 func TestMeasurementGapRollsBackALongSoak(t *testing.T) {
 	w := watchful(t)
 	newKubelets(w)
-	measure, lost := w.agents.remember, w.clock.Add(30*time.Second)
+	measure := w.agents.remember
+	lost := w.clock.Add(30 * time.Second)
 	w.agents.remember = func(node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
 		h, err := measure(node, r)
 		h.Steps = slices.DeleteFunc(h.Steps, func(s *agentpb.HistoryStep) bool { return !s.GetStart().AsTime().Before(lost) })

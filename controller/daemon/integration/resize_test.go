@@ -49,12 +49,15 @@ func newKubelets(w *world) *kubelets {
 	if w.agents.remember == nil { // a decrease needs measurements
 		w.agents.remember = past(time.Time{}, time.Time{})
 	}
+
 	k := &kubelets{w: w, stuck: map[string]corev1.PodCondition{}, restarts: map[string]bool{}}
 	var mu sync.Mutex // dry runs are concurrent
-	w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+	w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch,
+		opts ...client.SubResourcePatchOption) error {
 		if sub != "resize" {
 			return c.SubResource(sub).Patch(ctx, o, p, opts...)
 		}
+
 		mu.Lock()
 		defer mu.Unlock()
 		var po client.SubResourcePatchOptions
@@ -65,14 +68,17 @@ func newKubelets(w *world) *kubelets {
 				return err
 			}
 		}
+
 		if dry {
 			k.dry++
 			return nil
 		}
+
 		k.order = append(k.order, o.GetName())
 		if err := c.Patch(ctx, o, p); err != nil {
 			return err
 		}
+
 		k.cpus = append(k.cpus, k.named(o.GetName()).Spec.Containers[0].Resources.Limits.Cpu().String())
 		k.sync(o.GetName())
 		return nil
@@ -99,29 +105,43 @@ func (k *kubelets) sync(name string) {
 	}
 	if most, full := k.full[name]; full && pod.Spec.Containers[0].Resources.Requests.Memory().Cmp(most) > 0 {
 		pod.Status.Conditions = append(pod.Status.Conditions[:1], corev1.PodCondition{
-			Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: corev1.PodReasonDeferred, Message: "no room", LastTransitionTime: metav1.NewTime(k.w.clock),
+			Type:               corev1.PodResizePending,
+			Status:             corev1.ConditionTrue,
+			Reason:             corev1.PodReasonDeferred,
+			Message:            "no room",
+			LastTransitionTime: metav1.NewTime(k.w.clock),
 		})
 		k.w.update(pod)
 		return
 	}
+
 	if k.rounds {
 		limits[corev1.ResourceCPU] = *resource.NewMilliQuantity((limits.Cpu().MilliValue()+9)/10*10, resource.DecimalSI)
 	}
+
 	pod.Status.Conditions = pod.Status.Conditions[:1]
 	pod.Status.ContainerStatuses[0].Resources = &corev1.ResourceRequirements{Limits: limits.DeepCopy()}
 	if k.restarts[name] {
 		pod.Status.ContainerStatuses[0].RestartCount++
 	}
+
 	k.w.update(pod)
 	got := k.w.agents.nodes[pod.Spec.NodeName].reply.Instances[0].Resources
-	got.CpuMillicores, got.MemoryLimitBytes = limits.Cpu().MilliValue(), limits.Memory().Value()
+	got.CpuMillicores = limits.Cpu().MilliValue()
+	got.MemoryLimitBytes = limits.Memory().Value()
 }
 
 func (w *world) newResize(change ...func(*v1alpha1.InstanceResize)) {
 	w.Helper()
 	memory := resource.MustParse("2Gi")
 	z := &v1alpha1.InstanceResize{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "grow", UID: "rrrrrrrr", Generation: 1, CreationTimestamp: metav1.NewTime(w.clock)},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:         "db",
+			Name:              "grow",
+			UID:               "rrrrrrrr",
+			Generation:        1,
+			CreationTimestamp: metav1.NewTime(w.clock),
+		},
 		Spec: v1alpha1.InstanceResizeSpec{
 			Target: v1alpha1.ResizeTarget{Policy: "pg"}, Resources: v1alpha1.ResizeResources{Memory: &memory}, Timeout: "1m",
 		},
@@ -174,7 +194,8 @@ func TestRollbackTimeoutStartsWithItsRequest(t *testing.T) {
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase)
 	// As if it had been found out at once that it is not borne, and then nobody answered.
-	z.Status.Phase, z.Status.Targets[0].State = v1alpha1.ResizeRunning, crdtypes.TargetRollingBack
+	z.Status.Phase = v1alpha1.ResizeRunning
+	z.Status.Targets[0].State = crdtypes.TargetRollingBack
 	z.Status.Targets[0].StartedAt = kube.MicroTime(w.clock)
 	require.NoError(t, w.kube.Status().Update(t.Context(), z))
 	w.after(time.Hour)
@@ -197,6 +218,7 @@ func TestAResizeGoesFromReplicasToThePrimary(t *testing.T) {
 	for i := range 3 {
 		require.Equal(t, "2Gi/2Gi", w.memory(i), "a request that equals the limit follows it")
 	}
+
 	x := z.Status.Targets[0]
 	require.Equal(t, "1Gi", x.From.Memory.String())
 	require.Nil(t, x.From.CPU)
@@ -211,14 +233,17 @@ func TestAResizeLooksAtRolesWhenEachTurnComes(t *testing.T) {
 	w.newResize()
 	first := true
 	patch := w.hooks.SubResourcePatch
-	w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+	w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch,
+		opts ...client.SubResourcePatchOption) error {
 		var po client.SubResourcePatchOptions
 		po.ApplyOptions(opts)
 		if sub == "resize" && len(po.DryRun) == 0 && first {
 			// pg-2 is promoted while pg-1 is being resized.
 			first = false
-			old, new := w.pod(0), w.pod(2)
-			old.Labels["role"], new.Labels["role"] = "replica", "primary"
+			old := w.pod(0)
+			new := w.pod(2)
+			old.Labels["role"] = "replica"
+			new.Labels["role"] = "primary"
 			w.update(old)
 			w.update(new)
 		}
@@ -234,9 +259,30 @@ func TestAResizeThatCannotGoOnIsTakenBack(t *testing.T) {
 		reason    string
 		says      string
 	}{
-		"infeasible": {corev1.PodCondition{Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: "Infeasible", Message: "Node didn't have enough capacity"}, "Infeasible", "enough capacity"},
-		"deferred":   {corev1.PodCondition{Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: "Deferred", Message: "wait for others"}, "Timeout", "wait for others"},
-		"in use":     {corev1.PodCondition{Type: corev1.PodResizeInProgress, Status: corev1.ConditionTrue, Reason: "Error", Message: "usage above limit"}, "Timeout", "usage above limit"},
+		"infeasible": {
+			corev1.PodCondition{
+				Type:    corev1.PodResizePending,
+				Status:  corev1.ConditionTrue,
+				Reason:  "Infeasible",
+				Message: "Node didn't have enough capacity",
+			}, "Infeasible", "enough capacity",
+		},
+		"deferred": {
+			corev1.PodCondition{
+				Type:    corev1.PodResizePending,
+				Status:  corev1.ConditionTrue,
+				Reason:  "Deferred",
+				Message: "wait for others",
+			}, "Timeout", "wait for others",
+		},
+		"in use": {
+			corev1.PodCondition{
+				Type:    corev1.PodResizeInProgress,
+				Status:  corev1.ConditionTrue,
+				Reason:  "Error",
+				Message: "usage above limit",
+			}, "Timeout", "usage above limit",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -245,7 +291,8 @@ func TestAResizeThatCannotGoOnIsTakenBack(t *testing.T) {
 			w.newResize()
 			z := w.resizeAll()
 			require.Equal(t, v1alpha1.ResizeRolledBack, z.Status.Phase)
-			requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, c.reason, c.says, "all changes were rolled back")
+			requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, c.reason, c.says,
+				"all changes were rolled back")
 			require.Equal(t, map[string]crdtypes.ResizeState{"pg-0": "Pending", "pg-1": "RolledBack", "pg-2": "RolledBack"}, states(z))
 			require.Equal(t, []string{"pg-1", "pg-2", "pg-1"}, slices.Compact(k.order), "the last one first")
 			for i := range 3 {
@@ -253,6 +300,7 @@ func TestAResizeThatCannotGoOnIsTakenBack(t *testing.T) {
 			}
 		})
 	}
+
 	t.Run("when the API server refuses midway", func(t *testing.T) {
 		w := newWorld(t)
 		k := newKubelets(w)
@@ -272,7 +320,8 @@ func TestAResizeThatCannotGoOnIsTakenBack(t *testing.T) {
 		w := newWorld(t)
 		newKubelets(w)
 		patch := w.hooks.SubResourcePatch
-		w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+		w.hooks.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch,
+			opts ...client.SubResourcePatchOption) error {
 			err := patch(ctx, c, sub, o, p, opts...)
 			w.agents.mu.Lock()
 			defer w.agents.mu.Unlock()
@@ -334,11 +383,17 @@ func TestResizesAreRefusedAsAWhole(t *testing.T) {
 		}), "WouldRestart", "RestartContainer"},
 		"below the request": {func(z *v1alpha1.InstanceResize) { q := resource.MustParse("512Mi"); z.Spec.Resources.Memory = &q },
 			container(func(c *corev1.Container) { c.Resources.Requests["memory"] = resource.MustParse("768Mi") }), "BelowRequest", "768Mi"},
-		"agent gone":         {nil, func(w *world) { delete(w.agents.nodes, "n2") }, "AgentMissing", "n2"},
-		"role unknown":       {func(z *v1alpha1.InstanceResize) { z.Spec.Target.Role = v1alpha1.Replica }, policyWith(func(p *v1alpha1.DatabasePolicy) { p.Spec.Role = nil }), "RoleUnknown", "spec.role"},
+		"agent gone": {nil, func(w *world) { delete(w.agents.nodes, "n2") }, "AgentMissing", "n2"},
+		"role unknown": {
+			func(z *v1alpha1.InstanceResize) { z.Spec.Target.Role = v1alpha1.Replica },
+			policyWith(func(p *v1alpha1.DatabasePolicy) { p.Spec.Role = nil }), "RoleUnknown", "spec.role",
+		},
 		"API server says no": {nil, nil, "Rejected", "QoS"},
-		"a timeout in words": {func(z *v1alpha1.InstanceResize) { z.Spec.Timeout = "2 minutes" }, nil, "InvalidTimeout", `"2 minutes" must be between 1s and 24h`},
-		"a timeout below 0":  {func(z *v1alpha1.InstanceResize) { z.Spec.Timeout = "-2m" }, nil, "InvalidTimeout", `"-2m"`},
+		"a timeout in words": {
+			func(z *v1alpha1.InstanceResize) { z.Spec.Timeout = "2 minutes" }, nil, "InvalidTimeout",
+			`"2 minutes" must be between 1s and 24h`,
+		},
+		"a timeout below 0": {func(z *v1alpha1.InstanceResize) { z.Spec.Timeout = "-2m" }, nil, "InvalidTimeout", `"-2m"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -351,13 +406,16 @@ func TestResizesAreRefusedAsAWhole(t *testing.T) {
 					return apierrors.NewBadRequest("QoS may not change")
 				}
 			}
+
 			if c.world != nil {
 				c.world(w)
 			}
+
 			change := c.change
 			if change == nil {
 				change = func(*v1alpha1.InstanceResize) {}
 			}
+
 			w.newResize(change)
 			w.after(lifecycle.StartGrace + time.Second)
 			_, err := w.r.reconcile(t.Context(), key{kindResize, "db", "grow"})
@@ -378,11 +436,14 @@ func TestAResizeDryRunChangesNothing(t *testing.T) {
 	require.Equal(t, v1alpha1.ResizeDryRun, z.Status.Phase)
 	require.Equal(t, "from memory 1Gi to memory 2Gi", z.Status.Targets[0].Message)
 	w.newResize(func(z *v1alpha1.InstanceResize) {
-		z.Name, z.Spec.DryRun, z.Spec.Resources.Memory = "less", true, new(resource.MustParse("512Mi"))
+		z.Name = "less"
+		z.Spec.DryRun = true
+		z.Spec.Resources.Memory = new(resource.MustParse("512Mi"))
 	})
 	_, err := w.r.reconcile(t.Context(), key{kindResize, "db", "less"})
 	require.NoError(t, err)
-	require.Equal(t, "from memory 1Gi to memory 512Mi: page cache is taken back", w.resized("less").Status.Targets[0].Message, "what the agent has reckoned")
+	require.Equal(t, "from memory 1Gi to memory 512Mi: page cache is taken back", w.resized("less").Status.Targets[0].Message,
+		"what the agent has reckoned")
 	require.Empty(t, k.order)
 }
 
@@ -405,7 +466,8 @@ func TestADryRunHasEachInstancesOwnAnswer(t *testing.T) {
 	w.newResize(shrinking, func(z *v1alpha1.InstanceResize) { z.Spec.DryRun = true })
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeRefused, z.Status.Phase)
-	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, "Rejected", "n2 has 700 MiB in use; ", "n0 has 700 MiB in use")
+	requireCondition(t, z.Status.Conditions, v1alpha1.ResizeAccepted, metav1.ConditionFalse, "Rejected", "n2 has 700 MiB in use; ",
+		"n0 has 700 MiB in use")
 	require.Equal(t, map[string]crdtypes.ResizeState{"pg-0": "Refused", "pg-1": "Pending", "pg-2": "Refused"}, states(z))
 	require.Contains(t, z.Status.Targets[0].Message, "from memory 1Gi to memory 512Mi")
 	require.Contains(t, z.Status.Targets[2].Message, "n0 has 700 MiB in use")
@@ -435,6 +497,7 @@ func TestRollbackIgnoresNodeThresholds(t *testing.T) {
 			require.True(t, r.GetGivesBack(), "a rollback needs no evidence about the cache")
 			return nil
 		}
+
 		back := r.GetSize().GetMemoryBytes() == 1<<30
 		require.Equal(t, back, r.GetAboveRed())
 		require.Equal(t, back, r.GetGivesBack())
@@ -457,7 +520,10 @@ func TestRollbackIgnoresNodeThresholds(t *testing.T) {
 func (w *world) halfDone(k *kubelets) {
 	w.Helper()
 	k.stuck["pg-2"] = corev1.PodCondition{Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: "Deferred"}
-	w.newResize(func(z *v1alpha1.InstanceResize) { z.Name, z.UID = "first", "ssssssss" })
+	w.newResize(func(z *v1alpha1.InstanceResize) {
+		z.Name = "first"
+		z.UID = "ssssssss"
+	})
 	w.resizeTurn("first")
 	require.Equal(w, "2Gi/2Gi", w.memory(1))
 	require.Equal(w, v1alpha1.ResizeRunning, w.resized("first").Status.Phase)
@@ -477,11 +543,13 @@ func TestDecreaseWaitsForAResizeInItsCluster(t *testing.T) {
 	for range 65 { // the first one times out and is taken back, an instance at a time
 		w.resizeTurn("grow")
 		if !lifecycle.ResizeFinished(w.resized("first").Status.Phase) {
-			requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting", `"first"`, `"orders"`)
+			requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting", `"first"`,
+				`"orders"`)
 		}
 		w.after(time.Second)
 		w.resizeTurn("first")
 	}
+
 	require.Equal(t, v1alpha1.ResizeRolledBack, w.resized("first").Status.Phase)
 	require.Equal(t, v1alpha1.ResizeDone, w.resizeAll().Status.Phase)
 	require.Equal(t, "1Gi", w.resized("grow").Status.Targets[0].From.Memory.String())
@@ -519,10 +587,12 @@ func TestGrowthOvertakesAResizeOfAnotherMember(t *testing.T) {
 				delete(k.stuck, "pg-2")
 				k.sync("pg-2")
 			}
+
 			for range 200 {
 				w.after(time.Second)
 				w.resizeTurn("first")
 			}
+
 			first := w.resized("first").Status
 			require.True(t, lifecycle.ResizeFinished(first.Phase), "%+v", first)
 			require.Equal(t, c.stuck, first.Phase != v1alpha1.ResizeDone, "%+v", first)
@@ -536,11 +606,14 @@ func TestQueuedResizeIsPlannedAgain(t *testing.T) {
 	for _, n := range w.agents.nodes {
 		n.cache = 512 << 20
 	}
+
 	k := newKubelets(w)
 	w.stuckAtSecondPod(k)
 	w.newResize(func(z *v1alpha1.InstanceResize) {
 		memory := resource.MustParse("4Gi")
-		z.Spec.Resources.Memory, z.Spec.Target.Pods, z.Spec.Cache = &memory, []string{"pg-2"}, v1alpha1.CacheFollow
+		z.Spec.Resources.Memory = &memory
+		z.Spec.Target.Pods = []string{"pg-2"}
+		z.Spec.Cache = v1alpha1.CacheFollow
 	})
 	w.resizeTurn("grow")
 	requireCondition(t, w.resized("grow").Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "Waiting", `"first"`, "pg-2")
@@ -550,6 +623,7 @@ func TestQueuedResizeIsPlannedAgain(t *testing.T) {
 		w.after(time.Second)
 		w.resizeTurn("first")
 	}
+
 	z := w.resizeAll()
 	require.Equal(t, v1alpha1.ResizeDone, z.Status.Phase, "%v", z.Status.Conditions)
 	require.Equal(t, "2Gi", z.Status.Targets[0].From.Memory.String(), "what the first one has made of it")
@@ -579,6 +653,7 @@ func TestResizeBlocksExperimentsInItsCluster(t *testing.T) {
 		w.after(time.Second)
 		w.resizeTurn("first")
 	}
+
 	require.Equal(t, v1alpha1.ResizeDone, w.resized("first").Status.Phase)
 	w.chaos("lag")
 	require.Equal(t, v1alpha1.ExperimentActive, w.lag().Status.Phase)
@@ -594,6 +669,7 @@ func TestGrowthWaitsForAnExperimentOnlyOnItsTarget(t *testing.T) {
 		w.resizeTurn("grow")
 		w.after(time.Second)
 	}
+
 	target := w.lag().Status.Targets[0].Pod
 	require.Len(t, k.order, 2)
 	require.NotContains(t, k.order, target)

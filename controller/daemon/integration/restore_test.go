@@ -23,6 +23,7 @@ func oneOfEachKind(t *testing.T, change func(client.Object)) (*world, func() []c
 		change(o)
 		w.update(o)
 	}
+
 	w.chaos("lag")
 	w.resizeTurn("grow")
 	w.march()

@@ -32,14 +32,17 @@ func TestWorkflowWithAMismatchedStatusEnds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.workflow([]v1alpha1.WorkflowStep{{Name: "all", Parallel: []v1alpha1.ParallelStep{{Name: "break", Run: []string{"slow"}}, {Name: "rest", Pause: &pause}}}})
+			w.workflow([]v1alpha1.WorkflowStep{
+				{Name: "all", Parallel: []v1alpha1.ParallelStep{{Name: "break", Run: []string{"slow"}}, {Name: "rest", Pause: &pause}}},
+			})
 			o, _ := w.march()
 			require.Equal(t, v1alpha1.WorkflowRunning, o.Status.Phase)
 			change(&o.Status)
 			require.NoError(t, w.kube.Status().Update(t.Context(), o))
 			o, _ = w.march()
 			require.Equal(t, v1alpha1.WorkflowFailed, o.Status.Phase)
-			requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, lifecycle.ReasonForged, "create the workflow again")
+			requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, lifecycle.ReasonForged,
+				"create the workflow again")
 		})
 	}
 }
@@ -50,10 +53,12 @@ func TestResizeWithoutOriginalSizesEnds(t *testing.T) {
 		// aborted is how it ends where somebody aborts it.
 		aborted v1alpha1.ResizePhase
 	}{
-		"its size":         {func(x *v1alpha1.ResizeTargetStatus) { x.From = nil }, v1alpha1.ResizeFailed},
-		"a part of that":   {func(x *v1alpha1.ResizeTargetStatus) { x.From.Memory = nil }, v1alpha1.ResizeFailed},
-		"when it began":    {func(x *v1alpha1.ResizeTargetStatus) { x.StartedAt = nil }, v1alpha1.ResizeRolledBack},
-		"all of its story": {func(x *v1alpha1.ResizeTargetStatus) { *x = v1alpha1.ResizeTargetStatus{Pod: x.Pod, State: x.State} }, v1alpha1.ResizeFailed},
+		"its size":       {func(x *v1alpha1.ResizeTargetStatus) { x.From = nil }, v1alpha1.ResizeFailed},
+		"a part of that": {func(x *v1alpha1.ResizeTargetStatus) { x.From.Memory = nil }, v1alpha1.ResizeFailed},
+		"when it began":  {func(x *v1alpha1.ResizeTargetStatus) { x.StartedAt = nil }, v1alpha1.ResizeRolledBack},
+		"all of its story": {
+			func(x *v1alpha1.ResizeTargetStatus) { *x = v1alpha1.ResizeTargetStatus{Pod: x.Pod, State: x.State} }, v1alpha1.ResizeFailed,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, abort := range []bool{false, true} {
@@ -70,6 +75,7 @@ func TestResizeWithoutOriginalSizesEnds(t *testing.T) {
 					require.Equal(t, c.aborted, w.resizeAll().Status.Phase)
 					continue
 				}
+
 				z = w.resizeAll()
 				require.Equal(t, v1alpha1.ResizeFailed, z.Status.Phase)
 				requireCondition(t, z.Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonForged, "pg-1")
@@ -96,6 +102,7 @@ func TestAnExperimentThatIsDeletedByForceLeavesNoFault(t *testing.T) {
 		_, err := w.r.reconcile(t.Context(), k)
 		require.NoError(t, err)
 	}
+
 	require.Empty(t, w.agents.inForce())
 	require.Zero(t, retained(w.r.Experiments, "injector", "renewed"), "nor anything in memory")
 }

@@ -66,7 +66,8 @@ func TestReportedRoleIsUsedWithoutALabel(t *testing.T) {
 		w.after(answerCounts + time.Second)
 		w.experiment()
 		require.NotZero(t, w.chaos("lag"))
-		requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "NoMatch", "the role of 3 is unknown")
+		requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "NoMatch",
+			"the role of 3 is unknown")
 		w.says(2, "replica")
 		w.after(time.Second)
 		w.chaos("lag")
@@ -141,6 +142,7 @@ func TestAServerThatDoesNotAnswerIsLost(t *testing.T) {
 	w.after(time.Hour) // its agent asks less and less often
 	w.experiment(named("pg-1"))
 	w.chaos("lag")
-	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "TooManyAffected", "1 targets (pg-1), 1 not responding (pg-2)")
+	requireCondition(t, w.lag().Status.Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, "TooManyAffected",
+		"1 targets (pg-1), 1 not responding (pg-2)")
 	require.Zero(t, w.agents.called("fault"))
 }

@@ -45,7 +45,8 @@ func TestTheLeaderOfAStandbyClusterIsNotDisputed(t *testing.T) {
 func TestAClusterIsNotSettledUntilItsOperatorLabelsAPrimary(t *testing.T) {
 	for first, want := range map[string]string{"primary": "", "replica": `database cluster "pg" has no primary`} {
 		w := cnpgWorld(t, first, "replica", "replica")
-		w.workflow([]v1alpha1.WorkflowStep{{Name: "well", Settled: &v1alpha1.Settled{Policy: "pg"}}}, func(s *v1alpha1.ChaosWorkflowSpec) { s.Experiments = nil })
+		w.workflow([]v1alpha1.WorkflowStep{{Name: "well", Settled: &v1alpha1.Settled{Policy: "pg"}}},
+			func(s *v1alpha1.ChaosWorkflowSpec) { s.Experiments = nil })
 		o, _ := w.march()
 		require.Equal(t, want == "", o.Status.Steps[0].SettledSince != nil)
 		require.Contains(t, o.Status.Conditions[0].Message, want)
@@ -55,7 +56,8 @@ func TestAClusterIsNotSettledUntilItsOperatorLabelsAPrimary(t *testing.T) {
 func TestAFaultDoesNotStartOnAReplicaThatLostItsRole(t *testing.T) {
 	w := cnpgWorld(t, "primary", "replica", "replica")
 	w.experiment(func(e *v1alpha1.ChaosExperiment) {
-		e.Spec.Target.Role, e.Spec.Target.Pods = v1alpha1.Replica, []string{"pg-1"}
+		e.Spec.Target.Role = v1alpha1.Replica
+		e.Spec.Target.Pods = []string{"pg-1"}
 	})
 	w.chaos("lag")
 	pod := w.pod(1)

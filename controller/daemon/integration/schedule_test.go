@@ -24,7 +24,13 @@ import (
 func (w *world) drills(change ...func(*v1alpha1.ChaosScheduleSpec)) {
 	w.Helper()
 	s := &v1alpha1.ChaosSchedule{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "nightly", UID: "ssssssss", Generation: 1, CreationTimestamp: metav1.NewTime(w.clock)},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:         "db",
+			Name:              "nightly",
+			UID:               "ssssssss",
+			Generation:        1,
+			CreationTimestamp: metav1.NewTime(w.clock),
+		},
 		Spec: v1alpha1.ChaosScheduleSpec{
 			Schedule: "0 * * * *", TimeZone: "UTC",
 			Experiment: &v1alpha1.ChaosExperimentSpec{
@@ -57,7 +63,8 @@ func (w *world) drill() (*v1alpha1.ChaosSchedule, []v1alpha1.ChaosExperiment, ti
 func (w *world) over(e *v1alpha1.ChaosExperiment) {
 	w.Helper()
 	before := e.DeepCopy()
-	e.Status.Phase, e.Status.Verdict = v1alpha1.ExperimentRecovered, &v1alpha1.ExperimentVerdict{Outcome: v1alpha1.OutcomeUndisturbed}
+	e.Status.Phase = v1alpha1.ExperimentRecovered
+	e.Status.Verdict = &v1alpha1.ExperimentVerdict{Outcome: v1alpha1.OutcomeUndisturbed}
 	require.NoError(w, w.kube.Status().Patch(w.Context(), e, client.MergeFrom(before)))
 }
 
@@ -93,7 +100,9 @@ func TestAScheduleEndsTheExperimentBeforeWhereItIsToReplaceIt(t *testing.T) {
 	w := newWorld(t)
 	w.drills(func(s *v1alpha1.ChaosScheduleSpec) {
 		s.Concurrency = v1alpha1.ConcurrencyReplace
-		s.Blackouts = []v1alpha1.Blackout{{From: metav1.NewTime(w.clock.Add(2 * time.Hour)), To: metav1.NewTime(w.clock.Add(2*time.Hour + time.Minute))}}
+		s.Blackouts = []v1alpha1.Blackout{
+			{From: metav1.NewTime(w.clock.Add(2 * time.Hour)), To: metav1.NewTime(w.clock.Add(2*time.Hour + time.Minute))},
+		}
 	})
 	w.after(time.Hour)
 	_, own, _ := w.drill()
@@ -106,8 +115,10 @@ func TestAScheduleEndsTheExperimentBeforeWhereItIsToReplaceIt(t *testing.T) {
 		s, own, _ := w.drill()
 		require.Len(t, own, 1, "it is not over")
 		require.True(t, own[0].Spec.Abort)
-		requireCondition(t, s.Status.Conditions, v1alpha1.Scheduled, metav1.ConditionTrue, reasonStillRuns, "previous run is aborted: experiment db/nightly-20260301-1300")
+		requireCondition(t, s.Status.Conditions, v1alpha1.Scheduled, metav1.ConditionTrue, reasonStillRuns,
+			"previous run is aborted: experiment db/nightly-20260301-1300")
 	}
+
 	w.over(&own[0])
 	_, own, _ = w.drill()
 	require.Len(t, own, 2)
@@ -130,9 +141,12 @@ func (w *world) practised(s *v1alpha1.ChaosSchedule) (all []*v1alpha1.ChaosWorkf
 // practises has the schedule run a workflow that takes up to 16 minutes, a pause of 10 and 16 more.
 func practises(s *v1alpha1.ChaosScheduleSpec) {
 	rest := crdtypes.Duration("10m")
-	s.Experiment, s.Workflow = nil, &v1alpha1.ChaosWorkflowSpec{
+	s.Experiment = nil
+	s.Workflow = &v1alpha1.ChaosWorkflowSpec{
 		Experiments: []v1alpha1.WorkflowExperiment{{Name: "slow", Template: "slow", Policy: "pg"}},
-		Steps:       []v1alpha1.WorkflowStep{{Name: "first", Run: []string{"slow"}}, {Name: "rest", Pause: &rest}, {Name: "again", Run: []string{"slow"}}},
+		Steps: []v1alpha1.WorkflowStep{
+			{Name: "first", Run: []string{"slow"}}, {Name: "rest", Pause: &rest}, {Name: "again", Run: []string{"slow"}},
+		},
 	}
 }
 
@@ -157,7 +171,8 @@ func TestAScheduleRunsWorkflowsByTheSameRules(t *testing.T) {
 	w.after(time.Hour)
 	s, _, _ = w.drill()
 	require.Len(t, w.practised(s), 1)
-	requireCondition(t, s.Status.Conditions, v1alpha1.Scheduled, metav1.ConditionTrue, reasonStillRuns, "is waiting for workflow nightly-20260301-1300 to finish")
+	requireCondition(t, s.Status.Conditions, v1alpha1.Scheduled, metav1.ConditionTrue, reasonStillRuns,
+		"is waiting for workflow nightly-20260301-1300 to finish")
 	w.workflowOver(all[0])
 	s, _, _ = w.drill()
 	require.Len(t, w.practised(s), 2)
@@ -183,8 +198,12 @@ func TestAWorkflowHasToBeOverByTheEndOfItsWindow(t *testing.T) {
 		reason string
 		begins int
 	}{
-		"a window with room":    {func(s *v1alpha1.ChaosScheduleSpec) { s.Windows = []v1alpha1.Window{{From: "13:00", To: "13:42"}} }, reasonWaiting, 1},
-		"a window without":      {func(s *v1alpha1.ChaosScheduleSpec) { s.Windows = []v1alpha1.Window{{From: "13:00", To: "13:41"}} }, reasonBadSchedule, 0},
+		"a window with room": {
+			func(s *v1alpha1.ChaosScheduleSpec) { s.Windows = []v1alpha1.Window{{From: "13:00", To: "13:42"}} }, reasonWaiting, 1,
+		},
+		"a window without": {
+			func(s *v1alpha1.ChaosScheduleSpec) { s.Windows = []v1alpha1.Window{{From: "13:00", To: "13:41"}} }, reasonBadSchedule, 0,
+		},
 		"a blackout soon after": {blackout(10 * time.Minute), reasonBlackout, 0},
 		"a blackout much later": {blackout(50 * time.Minute), reasonWaiting, 1},
 	} {
@@ -222,7 +241,10 @@ func TestScheduleSkipsLateRuns(t *testing.T) {
 
 func TestASchedulesTimeIsThatOfItsZone(t *testing.T) {
 	w := newWorld(t)
-	w.drills(func(s *v1alpha1.ChaosScheduleSpec) { s.Schedule, s.TimeZone = "30 2 * * *", "Europe/Berlin" })
+	w.drills(func(s *v1alpha1.ChaosScheduleSpec) {
+		s.Schedule = "30 2 * * *"
+		s.TimeZone = "Europe/Berlin"
+	})
 	s, _, _ := w.drill()
 	require.Equal(t, "2026-03-02T01:30:00Z", s.Status.NextTime.UTC().Format(time.RFC3339))
 	w.clock = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
@@ -235,7 +257,8 @@ func TestAScheduleThatIsResumedWaitsForItsNextTime(t *testing.T) {
 	w.drills(func(s *v1alpha1.ChaosScheduleSpec) { s.Suspend = true })
 	s, _, _ := w.drill()
 	w.after(time.Hour + time.Minute)
-	s.Spec.Suspend, s.Generation = false, 2
+	s.Spec.Suspend = false
+	s.Generation = 2
 	require.NoError(t, w.kube.Update(t.Context(), s))
 	_, own, _ := w.drill()
 	require.Empty(t, own)
@@ -252,7 +275,9 @@ func TestWhenAScheduleCreatesNothing(t *testing.T) {
 	}{
 		lifecycle.ReasonSuspended: {func(s *v1alpha1.ChaosScheduleSpec) { s.Suspend = true }, "the schedule is suspended"},
 		reasonBlackout: {func(s *v1alpha1.ChaosScheduleSpec) {
-			s.Blackouts = []v1alpha1.Blackout{{From: metav1.NewTime(noon), To: metav1.NewTime(noon.Add(2 * time.Hour)), Reason: "closing of the books"}}
+			s.Blackouts = []v1alpha1.Blackout{
+				{From: metav1.NewTime(noon), To: metav1.NewTime(noon.Add(2 * time.Hour)), Reason: "closing of the books"},
+			}
 		}, "closing of the books"},
 		reasonBadSchedule: {func(s *v1alpha1.ChaosScheduleSpec) { s.Schedule = "61 * * * *" }, "invalid schedule"},
 	} {
@@ -265,6 +290,7 @@ func TestWhenAScheduleCreatesNothing(t *testing.T) {
 			requireCondition(t, s.Status.Conditions, v1alpha1.Scheduled, metav1.ConditionFalse, reason, c.says)
 		})
 	}
+
 	for change, says := range map[string]func(*v1alpha1.ChaosScheduleSpec){
 		"time zone":   func(s *v1alpha1.ChaosScheduleSpec) { s.TimeZone = "Europe/Atlantis" },
 		"no time":     func(s *v1alpha1.ChaosScheduleSpec) { s.Schedule = "0 0 30 2 *" },
@@ -277,6 +303,7 @@ func TestWhenAScheduleCreatesNothing(t *testing.T) {
 			requireCondition(t, s.Status.Conditions, v1alpha1.Scheduled, metav1.ConditionFalse, reasonBadSchedule)
 		})
 	}
+
 	t.Run("the API server refuses it", func(t *testing.T) {
 		w := newWorld(t)
 		w.drills()
@@ -310,6 +337,7 @@ func TestScheduleDeletesOldExperiments(t *testing.T) {
 		require.Equal(t, fmt.Sprintf("nightly-20260301-%d00", 13+i), last.Name)
 		w.over(last)
 	}
+
 	_, _, _ = w.drill()
 	_, own, _ := w.drill()
 	require.Len(t, own, 2)
@@ -322,7 +350,8 @@ func TestDrillsKeepToTheirWindows(t *testing.T) {
 	w := newWorld(t)
 	hours := crdtypes.Duration("8h")
 	w.drills(func(s *v1alpha1.ChaosScheduleSpec) {
-		s.Windows, s.Experiment.StartingDeadline = []v1alpha1.Window{{From: "13:03", To: "13:30"}}, &hours
+		s.Windows = []v1alpha1.Window{{From: "13:03", To: "13:30"}}
+		s.Experiment.StartingDeadline = &hours
 	})
 	w.drill()
 	w.after(time.Hour)
@@ -350,6 +379,7 @@ func TestARunStaysUntilItHasItsReport(t *testing.T) {
 			w.agents.endFault(f, "deadline")
 		}
 	}
+
 	w.chaos(run)
 	_, own, _ = w.drill()
 	require.Equal(t, v1alpha1.ExperimentRecovered, own[0].Status.Phase)
@@ -367,7 +397,8 @@ func TestAScheduleOutsideItsWindowsGetsAWarning(t *testing.T) {
 	const warning = `no run can start in the next 12 months, because no time of schedule "0 3 * * *"`
 	w := newWorld(t)
 	w.drills(func(s *v1alpha1.ChaosScheduleSpec) {
-		s.Schedule, s.Windows = "0 3 * * *", []v1alpha1.Window{{From: "22:00", To: "23:00"}}
+		s.Schedule = "0 3 * * *"
+		s.Windows = []v1alpha1.Window{{From: "22:00", To: "23:00"}}
 	})
 	s, _, after := w.drill()
 	requireCondition(t, s.Status.Conditions, v1alpha1.Scheduled, metav1.ConditionFalse, "NeverInWindow", warning)

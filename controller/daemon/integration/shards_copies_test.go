@@ -30,7 +30,9 @@ func (w *world) addMember(i int) {
 	reply := proto.CloneOf(w.agents.nodes["n0"].reply)
 	reply.NodeName = pod.Spec.NodeName
 	in := reply.Instances[0]
-	in.Id, in.Pod, in.PodUid = "db/"+pod.Name+"/server", pod.Name, string(pod.UID)
+	in.Id = "db/" + pod.Name + "/server"
+	in.Pod = pod.Name
+	in.PodUid = string(pod.UID)
 	in.Configured = configuredAs(i)
 	w.agents.nodes[reply.NodeName] = &fakeNode{session: 1, reply: reply}
 }
@@ -39,7 +41,9 @@ func (w *world) addMember(i int) {
 func (w *world) inRedisCluster(i, primary int, copy v1alpha1.CopyState) {
 	w.replicates(i, primary)
 	a := w.probeOf(i)
-	a.Copy, a.Votes, a.Voters = string(copy), new(i == primary && copy == v1alpha1.CopyCurrent), shardCount
+	a.Copy = string(copy)
+	a.Votes = new(i == primary && copy == v1alpha1.CopyCurrent)
+	a.Voters = shardCount
 	a.ReadOnly = new(i != primary)
 }
 
@@ -85,14 +89,18 @@ func TestOnlyAMemberThatCouldTakeOverIsACopy(t *testing.T) {
 			func(w *world) { *w.probeOf(3) = agentpb.Active{Up: new(true)} }, "no-spare-copy current unknown", "no longer reports",
 		},
 		"an older agent reports a lag": {
-			func(w *world) { w.probeOf(3).Copy, w.probeOf(3).Lag = "", durationpb.New(time.Hour) },
+			func(w *world) {
+				w.probeOf(3).Copy = ""
+				w.probeOf(3).Lag = durationpb.New(time.Hour)
+			},
 			"no-spare-copy current behind", "pg-3 lags",
 		},
 		"promoted alongside the primary": {
 			func(w *world) { w.inRedisCluster(3, 3, v1alpha1.CopyCurrent) }, "two-primaries diverged diverged", "two primaries",
 		},
 		"deleted": {
-			func(w *world) { require.NoError(w, w.kube.Delete(w.Context(), w.pod(3))) }, "no-spare-copy current missing", "1 missing (pg-3)",
+			func(w *world) { require.NoError(w, w.kube.Delete(w.Context(), w.pod(3))) }, "no-spare-copy current missing",
+			"1 missing (pg-3)",
 		},
 	} {
 		for limit, prepare := range map[string]func(*world){"default": func(*world) {}, "maxAffected": mayHitTwo} {
@@ -109,6 +117,7 @@ func TestOnlyAMemberThatCouldTakeOverIsACopy(t *testing.T) {
 				} else {
 					w.requirePlan(plan, "TooManyAffected", "no copy", "pg-3")
 				}
+
 				if !strings.Contains(c.stored, "diverged") { // two lost members also reach the limit of the cluster
 					w.requirePlan(w.planFor("", 4), "DryRun")
 				}
@@ -162,7 +171,8 @@ func TestPrimariesWithoutSlotsDoNotVote(t *testing.T) {
 
 		a.Voters = 0
 		if a.Role == "primary" {
-			a.Copy, a.Votes = string(v1alpha1.CopyCurrent), nil
+			a.Copy = string(v1alpha1.CopyCurrent)
+			a.Votes = nil
 		}
 	}
 	w.requirePlan(w.planFor("", 0, 1), "TooManyAffected", "grant +cluster|nodes")
@@ -174,7 +184,9 @@ func TestOnlyReportedVotersCount(t *testing.T) {
 	w.addMember(4)
 	for i := range 5 {
 		w.replicates(i, 0)
-		w.probeOf(i).Copy, w.probeOf(i).Votes, w.probeOf(i).Voters = string(v1alpha1.CopyCurrent), new(i < 3), 3
+		w.probeOf(i).Copy = string(v1alpha1.CopyCurrent)
+		w.probeOf(i).Votes = new(i < 3)
+		w.probeOf(i).Voters = 3
 	}
 	w.requirePlan(w.planFor("", 1, 2), "TooManyAffected", "3 voting instances")
 	w.requirePlan(w.planFor("", 1, 4), "DryRun")
@@ -195,14 +207,18 @@ func TestOnlyReportedVotersCount(t *testing.T) {
 }
 
 func TestAMissingMemberCountsUntilItIsRemoved(t *testing.T) {
-	const missing, removed = "writable assumed assumed missing", "writable assumed assumed removed"
+	const (
+		missing = "writable assumed assumed missing"
+		removed = "writable assumed assumed removed"
+	)
 	deleteLast := func(w *world) {
 		w.storeShards()
 		require.NoError(w, w.kube.Delete(w.Context(), w.pod(2)))
 		require.Equal(w, missing, w.storedShard("orders"))
 	}
 	t.Run("its StatefulSet decides", func(t *testing.T) {
-		w, replicas := newWorld(t), int64(3)
+		w := newWorld(t)
+		replicas := int64(3)
 		w.ownedBy("StatefulSet")
 		w.hooks.Delete = nil
 		w.hooks.Get = func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, how ...client.GetOption) error {

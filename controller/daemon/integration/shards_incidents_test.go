@@ -28,6 +28,7 @@ func (w *world) shardsAfter(d time.Duration) string {
 		}
 		w.storeShards()
 	}
+
 	var titles []string
 	for _, in := range w.policyObject().Status.Incidents {
 		if in.Until == nil && policy.IsShardIncident(in) {
@@ -126,11 +127,13 @@ func TestAShardWithoutALoginHasIncidents(t *testing.T) {
 // threeMembers returns one labeled shard whose first member is the primary.
 func threeMembers(t *testing.T, engine string) *world {
 	w := asked(t, func(p *v1alpha1.DatabasePolicy) {
-		p.Spec.Engine, p.Spec.ShardLabel = v1alpha1.Engine(engine), "cluster"
+		p.Spec.Engine = v1alpha1.Engine(engine)
+		p.Spec.ShardLabel = "cluster"
 	})
 	for i := range 3 {
 		w.replicates(i, 0)
-		w.probeOf(i).Copy, w.probeOf(i).ReadOnly = string(v1alpha1.CopyCurrent), new(i > 0)
+		w.probeOf(i).Copy = string(v1alpha1.CopyCurrent)
+		w.probeOf(i).ReadOnly = new(i > 0)
 	}
 	require.Equal(t, "writable current current current", w.storedShard("orders"))
 	return w
@@ -176,7 +179,9 @@ func TestAStandbyShardIsSilentWhenItsLeaderChanges(t *testing.T) {
 func TestTheLabeledLeaderOfAStandbyIsNotWritable(t *testing.T) {
 	w := threeMembers(t, "postgresql")
 	leader := w.probeOf(0)
-	leader.Role, leader.ReadOnly, leader.Replication.Upstream = "replica", new(true), "192.0.2.1:5432"
+	leader.Role = "replica"
+	leader.ReadOnly = new(true)
+	leader.Replication.Upstream = "192.0.2.1:5432"
 	require.Empty(t, w.shardsAfter(7*time.Minute))
 	require.Equal(t, "standby current current current", w.storedShard("orders"))
 }

@@ -83,15 +83,18 @@ func (s *nodeLosses) underMaintenance() bool {
 // reportDurability has each primary list its replica.
 func (s *nodeLosses) reportDurability() {
 	for shard, i := range s.primary {
-		d, replica := listing(0), otherCopy(i)
+		d := listing(0)
+		replica := otherCopy(i)
 		if s.synchronous[shard] {
 			d.Needed = 1
 		}
 		if !s.lost(replica) && s.lacks[replica] != v1alpha1.CopyEmpty {
 			x := standby(replica, true)
-			x.Confirmed, x.Behind = s.lacks[replica] == "", s.lacks[replica] != ""
+			x.Confirmed = s.lacks[replica] == ""
+			x.Behind = s.lacks[replica] != ""
 			d.Standbys = []*agentpb.Standby{x}
 		}
+
 		s.probeOf(i).Durability = d
 		if s.silent[replica] && s.lacks[replica] == v1alpha1.CopyBehind && !s.lost(i) {
 			s.probeOf(replica).Copy = string(v1alpha1.CopyCurrent)
@@ -131,11 +134,13 @@ func (s *nodeLosses) checkNeeds(tick, i int) {
 	if !faultspec.Removes(&s.lag().Spec.Fault) {
 		return
 	}
+
 	s.seen["removal"]++
 	if !s.votes(i) {
 		require.False(s, s.synchronous[i%shardCount], "tick %d: commits need pg-%d", tick, i)
 		return
 	}
+
 	s.seen["removal of a primary"]++
 	left := slices.DeleteFunc(slices.Clone(s.primary[:]), func(i int) bool { return !s.couldTakeOver(i) })
 	require.Greater(s, 2*len(left), shardCount, "tick %d: without pg-%d, the other shards stop", tick, i)

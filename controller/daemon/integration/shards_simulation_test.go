@@ -22,10 +22,12 @@ import (
 )
 
 const (
-	lossSeeds, lossTicks = 12, 200
-	lossTick             = 5 * time.Second
+	lossSeeds = 12
+	lossTicks = 200
+	lossTick  = 5 * time.Second
 	// After a node is lost, the database fails over sooner than Kubernetes marks the pod.
-	failoverDelay, notReadyDelay = 10 * time.Second, 45 * time.Second
+	failoverDelay = 10 * time.Second
+	notReadyDelay = 45 * time.Second
 	// stopWithin is how long a fault may continue after it has come to affect a shard's last copy.
 	stopWithin = 30 * time.Second
 	// newPrimaries have joined without slots, so they do not vote.
@@ -63,6 +65,7 @@ func TestNodeLossesDuringResizesAndDrills(t *testing.T) {
 			if s.oneIn(50) {
 				s.fresh(newInstallation) // a new leader
 			}
+
 			s.r.Liveness.Nodes = s
 			s.storeShards()
 			s.runDrill(tick)
@@ -73,6 +76,7 @@ func TestNodeLossesDuringResizesAndDrills(t *testing.T) {
 			}
 		}
 	}
+
 	t.Log(seen)
 	for _, situation := range []string{
 		"failover", "fault", "copy lost during a fault", "decrease", "survivor grew",
@@ -102,7 +106,8 @@ func newNodeLosses(t *testing.T, seed uint64, seen map[string]int) *nodeLosses {
 		pod.Status.PodIP = fmt.Sprint("10.0.0.", i)
 		s.update(pod)
 		agent := &corev1.Pod{Spec: pod.Spec, Status: pod.Status}
-		agent.Namespace, agent.Name = "mooring-system", "agent-"+pod.Spec.NodeName
+		agent.Namespace = "mooring-system"
+		agent.Name = "agent-" + pod.Spec.NodeName
 		agent.Labels = map[string]string{"app.kubernetes.io/name": "mooring-agent"}
 		require.NoError(t, s.kube.Create(t.Context(), agent))
 	}
@@ -145,7 +150,8 @@ func (s *nodeLosses) changeNodes() {
 			s.lostAt[i] = s.clock
 			s.loseAgent(i)
 		case s.lost(i) && s.oneIn(14):
-			s.lostAt[i], s.node(i).err = time.Time{}, nil
+			s.lostAt[i] = time.Time{}
+			s.node(i).err = nil
 			s.node(i).session++
 			if !s.votes(i) && s.oneIn(2) {
 				s.lacks[i] = v1alpha1.CopyEmpty
@@ -187,9 +193,11 @@ func (s *nodeLosses) runDatabase() {
 			s.seen["failover"]++
 		}
 	}
+
 	for i := shardedPods; i < shardedPods+newPrimaries; i++ {
 		s.inRedisCluster(i, i, v1alpha1.CopyNoData)
 	}
+
 	shards := s.policyObject().Status.Shards
 	for i := range shardedPods {
 		require.Equal(s, fmt.Sprint("pg-", i%shardCount), shards[fmt.Sprint("pg-", i)], "a shard keeps its name")
@@ -217,17 +225,21 @@ func (s *nodeLosses) runDrill(tick int) {
 				s.seen["drill with an empty member"]++
 			}
 		}
+
 		s.experiment(anyRole, named(pods...), count(int32(len(pods))), s.randomFault, func(e *v1alpha1.ChaosExperiment) {
 			e.UID = types.UID(fmt.Sprint("drill-", tick))
 		})
 	}
+
 	if !s.drill {
 		return
 	}
+
 	var before [shardedPods]bool
 	for i := range before {
 		before[i] = s.faulted(i)
 	}
+
 	s.chaos("lag")
 	s.countRejection(s.lag())
 	s.checkKills(tick)
@@ -235,6 +247,7 @@ func (s *nodeLosses) runDrill(tick int) {
 		if s.faulted(i) && !s.lost(i) {
 			s.checkYields(tick)
 		}
+
 		switch other := otherCopy(i); {
 		case !s.faulted(i):
 		case !before[i]:
@@ -251,6 +264,7 @@ func (s *nodeLosses) runDrill(tick int) {
 			require.False(s, s.lostFor(other, stopWithin), "tick %d: the fault stays on the last copy, pg-%d", tick, i)
 		}
 	}
+
 	if e := s.lag(); lifecycle.Finished(e.Status.Phase) && len(e.Finalizers) == 0 {
 		require.NoError(s, s.kube.Delete(s.Context(), e))
 		s.drill = false
@@ -266,11 +280,14 @@ func (s *nodeLosses) runResize(tick int) {
 	if !s.resizing {
 		return
 	}
+
 	var cpu, memory [shardedPods]int64
 	for i := range shardedPods {
 		r := s.node(i).reply.Instances[0].Resources
-		cpu[i], memory[i] = r.CpuMillicores, r.MemoryLimitBytes
+		cpu[i] = r.CpuMillicores
+		memory[i] = r.MemoryLimitBytes
 	}
+
 	waiting := !lifecycle.ResizeInProgress(s.resized("grow"))
 	s.resizeTurn("grow")
 	z := s.resized("grow")
@@ -281,6 +298,7 @@ func (s *nodeLosses) runResize(tick int) {
 			require.False(s, decreases && lifecycle.ResizeInProgress(z), "tick %d: %s shrinks during a %s", tick, x.Pod, s.maintenance)
 		}
 	}
+
 	for i := range shardedPods {
 		survivor := !s.lost(i) && s.lost(otherCopy(i))
 		switch r := s.node(i).reply.Instances[0].Resources; {
@@ -291,6 +309,7 @@ func (s *nodeLosses) runResize(tick int) {
 			s.seen["survivor grew"]++
 		}
 	}
+
 	if lifecycle.ResizeFinished(z.Status.Phase) {
 		require.NoError(s, s.kube.Delete(s.Context(), z))
 		s.resizing = false

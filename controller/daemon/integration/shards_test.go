@@ -17,7 +17,10 @@ import (
 	"github.com/mooring-dev/mooring/controller/api/v1alpha1"
 )
 
-const shardCount, shardedPods = 3, 6
+const (
+	shardCount  = 3
+	shardedPods = 6
+)
 
 // shardedWorld has three shards that only probes reveal. Pod 3 replicates pod 0, and so on.
 func shardedWorld(t *testing.T) *world {
@@ -25,9 +28,11 @@ func shardedWorld(t *testing.T) *world {
 	for i := shardCount; i < shardedPods; i++ {
 		w.addMember(i)
 	}
+
 	for i := range shardedPods {
 		w.replicates(i, i%shardCount)
 	}
+
 	w.storeShards()
 	w.agents.remember = func(node string, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
 		h, err := past(time.Time{}, time.Time{})(node, r)
@@ -41,9 +46,11 @@ func shardedWorld(t *testing.T) *world {
 
 // replicates has a server report its upstream. A primary is its own.
 func (w *world) replicates(i, primary int) {
-	role, upstream := "replica", fmt.Sprintf("pg-%d.pg:6379", primary)
+	role := "replica"
+	upstream := fmt.Sprintf("pg-%d.pg:6379", primary)
 	if i == primary {
-		role, upstream = "primary", ""
+		role = "primary"
+		upstream = ""
 	}
 	w.says(i, role)
 	w.agents.nodes[fmt.Sprint("n", i)].reply.Instances[0].Active.Replication = &agentpb.Replication{Upstream: upstream}
@@ -107,6 +114,7 @@ func TestDecreaseEndsWhenACopyFailsBetweenSteps(t *testing.T) {
 		w.after(10 * time.Second)
 		w.resizeTurn("grow")
 	}
+
 	require.Len(t, k.cpus, 1, "an agent that restarts only pauses the decrease")
 	w.loseNode(3)
 	requireCondition(t, w.resizeAll().Status.Conditions, v1alpha1.ResizeComplete, metav1.ConditionFalse, "MemberFailed", "pg-3")

@@ -33,8 +33,12 @@ func publishing(d *wiring.Dependencies) { d.NodeTopologies = true }
 func (w *world) agentPod(node string) {
 	w.Helper()
 	require.NoError(w, w.kube.Create(w.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: "agent-" + node, Labels: map[string]string{"app.kubernetes.io/name": "mooring-agent"}},
-		Spec:       corev1.PodSpec{NodeName: node},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "mooring-system",
+			Name:      "agent-" + node,
+			Labels:    map[string]string{"app.kubernetes.io/name": "mooring-agent"},
+		},
+		Spec: corev1.PodSpec{NodeName: node},
 	}))
 }
 
@@ -59,7 +63,9 @@ func (w *world) machine(i int) *agentpb.StatusReply {
 			{Id: 0, Cpus: "0-3,8-11", TotalBytes: 8 << 30, RoomBytes: 8 << 30, Distances: []int32{10, 21}},
 			{Id: 1, Cpus: "4-7,12-15", TotalBytes: 8 << 30, RoomBytes: 8 << 30, Distances: []int32{21, 10}},
 		},
-		Instances: []*agentpb.Instance{{Id: "a", Resources: &agentpb.Resources{CpuMillicores: 1500, MemoryLimitBytes: 1 << 30, MemoryNodes: "1"}}},
+		Instances: []*agentpb.Instance{
+			{Id: "a", Resources: &agentpb.Resources{CpuMillicores: 1500, MemoryLimitBytes: 1 << 30, MemoryNodes: "1"}},
+		},
 	}
 	w.agents.nodes[node] = &fakeNode{session: 1, reply: reply}
 	return reply
@@ -153,7 +159,11 @@ func TestFreeNUMACapacityIsPublished(t *testing.T) {
 
 func TestOvercommittedZoneHasNothingFree(t *testing.T) {
 	w := zoned(t)
-	w.agents.nodes["n0"].reply.Instances[0].Resources = &agentpb.Resources{CpuMillicores: 64000, MemoryLimitBytes: 1 << 40, MemoryNodes: "1"}
+	w.agents.nodes["n0"].reply.Instances[0].Resources = &agentpb.Resources{
+		CpuMillicores:    64000,
+		MemoryLimitBytes: 1 << 40,
+		MemoryNodes:      "1",
+	}
 	w.publish(0)
 	require.Equal(t, map[string]string{"node-0 cpu": "8", "node-0 memory": "8Gi", "node-1 cpu": "0", "node-1 memory": "0"}, w.free("n0"))
 }
@@ -161,10 +171,13 @@ func TestOvercommittedZoneHasNothingFree(t *testing.T) {
 func TestMemoryThatOtherPodsUseIsNotPublishedAsFree(t *testing.T) {
 	w := zoned(t)
 	nodes := w.agents.nodes["n0"].reply.Nodes
-	nodes[0].Cores, nodes[0].RoomBytes = 4, 3<<30
-	nodes[1].Cores, nodes[1].RoomBytes = 4, 8<<30 // its instance uses nothing yet
+	nodes[0].Cores = 4
+	nodes[0].RoomBytes = 3 << 30
+	nodes[1].Cores = 4
+	nodes[1].RoomBytes = 8 << 30 // its instance uses nothing yet
 	w.publish(0)
-	require.Equal(t, map[string]string{"node-0 cpu": "8", "node-0 memory": "3Gi", "node-1 cpu": "6500m", "node-1 memory": "7Gi"}, w.free("n0"))
+	require.Equal(t, map[string]string{"node-0 cpu": "8", "node-0 memory": "3Gi", "node-1 cpu": "6500m", "node-1 memory": "7Gi"},
+		w.free("n0"))
 
 	nodes[0].RoomBytes = 0
 	w.publish(topologyEvery)
@@ -221,13 +234,15 @@ func TestTopologiesAreWrittenOnChange(t *testing.T) {
 func TestSmallMemoryChangesAreNotPublished(t *testing.T) {
 	w := zoned(t)
 	n := w.agents.nodes["n0"].reply.Nodes[0]
-	n.Cores, n.RoomBytes = 4, 3<<30
+	n.Cores = 4
+	n.RoomBytes = 3 << 30
 	w.publish(0)
 	first := w.published("n0")
 	for i := range int64(300) {
 		n.RoomBytes = 3<<30 + i%7<<20
 		w.publish(topologyEvery)
 	}
+
 	require.Equal(t, first, w.published("n0"))
 	n.RoomBytes = 3<<30 - 1
 	w.publish(topologyAge)
@@ -242,7 +257,8 @@ func TestAFaultsLimitsAreNotPublished(t *testing.T) {
 	n.Faults = []*agentpb.Fault{{Uid: "f", Kind: "cpu-throttle", Phase: "active"}}
 	w.publish(topologyEvery)
 	require.Equal(t, "6500m", w.free("n0")["node-1 cpu"])
-	n.Instances[0].Resources.CpuMillicores, n.Faults[0].Phase = 2500, "ended"
+	n.Instances[0].Resources.CpuMillicores = 2500
+	n.Faults[0].Phase = "ended"
 	w.publish(topologyEvery)
 	require.Equal(t, "5500m", w.free("n0")["node-1 cpu"])
 }
@@ -287,7 +303,8 @@ func TestTopologiesOfOthersAreNotTouched(t *testing.T) {
 func TestTopologiesOfNodesThatAreGoneAreDeleted(t *testing.T) {
 	w := zoned(t)
 	w.publish(0)
-	require.NoError(t, w.kube.Delete(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: "agent-n0"}}))
+	require.NoError(t,
+		w.kube.Delete(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: "agent-n0"}}))
 	delete(w.agents.nodes, "n0")
 	w.agents.nodes["n1"].reply.Nodes = nil
 	w.publish(topologySilence - time.Second)
@@ -324,6 +341,7 @@ func TestATopologyThatIsNotTakenHoldsUpNoOther(t *testing.T) {
 	for _, n := range w.agents.nodes {
 		n.reply.Instances = nil
 	}
+
 	w.hooks.Patch = func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
 		if o.GetName() == "n0" {
 			return errors.New("a webhook says no")
@@ -352,6 +370,7 @@ func TestAnAPIServerWithoutTopologiesIsNoFailure(t *testing.T) {
 		w.r.Topology.ResetTerm()
 		require.Equal(t, topologyWait, w.publish(topologyWait))
 	}
+
 	require.Equal(t, 1, strings.Count(out.String(), "scheduler-plugins"), out.String())
 	require.EqualValues(t, 3, w.counted("not_served"))
 	w.hooks.List = nil

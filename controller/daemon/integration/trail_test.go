@@ -32,14 +32,20 @@ func (w *world) stamp(user string, was, is client.Object) {
 	if user == "" {
 		return
 	}
+
 	kind := v1alpha1.GroupVersion().WithKind(reflect.TypeOf(cmp.Or(is, was)).Elem().Name())
 	q := &admissionv1.AdmissionRequest{Kind: metav1.GroupVersionKind(kind), Operation: admissionv1.Update}
-	q.UserInfo.Username, q.Object.Raw, q.OldObject.Raw = user, encode(w, is), encode(w, was)
+	q.UserInfo.Username = user
+	q.Object.Raw = encode(w, is)
+	q.OldObject.Raw = encode(w, was)
 	if was == nil {
-		q.Operation, q.OldObject.Raw = admissionv1.Create, nil
+		q.Operation = admissionv1.Create
+		q.OldObject.Raw = nil
 	} else if is == nil {
-		q.Operation, q.Object.Raw = admissionv1.Delete, nil
+		q.Operation = admissionv1.Delete
+		q.Object.Raw = nil
 	}
+
 	response := w.r.Users.Review(w.Context(), q)
 	require.True(w, response.Allowed)
 	if response.Patch != nil {
@@ -79,7 +85,8 @@ func TestTrailOfAnExperiment(t *testing.T) {
 	w.submit("alice", nil, created)
 	require.Equal(t, []string{"Normal Created by alice: policy pg"}, w.trailOf(nil, created))
 	w.chaos("lag")
-	fault, pod := w.lag().Status.Fault, w.lag().Status.Targets[0].Pod
+	fault := w.lag().Status.Fault
+	pod := w.lag().Status.Targets[0].Pod
 	require.Equal(t, []string{
 		"Warning FaultStarted " + fault + " (ChaosExperiment db/lag), requested by alice",
 		"Normal Started by alice: " + fault + " for " + created.Spec.Duration.Duration.String() + " on " + pod,
@@ -94,7 +101,8 @@ func TestTrailOfAnExperiment(t *testing.T) {
 		w.trailOf(active, w.lag()))
 
 	deleting := w.lag()
-	deleting.Generation, deleting.DeletionTimestamp = deleting.Generation+1, new(metav1.Now())
+	deleting.Generation = deleting.Generation + 1
+	deleting.DeletionTimestamp = new(metav1.Now())
 	w.submit("carol", w.lag(), nil)
 	require.Equal(t, []string{"Normal Deleted by carol"}, w.trailOf(w.lag(), deleting))
 	require.Empty(t, w.trailOf(deleting, nil))

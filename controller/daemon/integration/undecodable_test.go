@@ -44,11 +44,13 @@ func TestAStatusThatCannotBeReadIsReplaced(t *testing.T) {
 	const byHand = "2026-03-01T12:00:00Z"
 	schemas, err := statusSchemas()
 	require.NoError(t, err)
-	require.Empty(t, validation.ValidateCustomResource(nil, map[string]any{"startedAt": byHand}, schemas["*v1alpha1.ChaosExperiment"]), "the API server takes it")
+	require.Empty(t, validation.ValidateCustomResource(nil, map[string]any{"startedAt": byHand}, schemas["*v1alpha1.ChaosExperiment"]),
+		"the API server takes it")
 
 	w := newWorld(t)
 	mended := map[string]v1alpha1.ChaosExperimentStatus{}
-	w.hooks.SubResourcePatch = func(_ context.Context, _ client.Client, sub string, o client.Object, p client.Patch, _ ...client.SubResourcePatchOption) error {
+	w.hooks.SubResourcePatch = func(_ context.Context, _ client.Client, sub string, o client.Object, p client.Patch,
+		_ ...client.SubResourcePatchOption) error {
 		require.Equal(t, "status", sub)
 		text, err := p.Data(o)
 		require.NoError(t, err)
@@ -66,9 +68,14 @@ func TestAStatusThatCannotBeReadIsReplaced(t *testing.T) {
 	}
 	spoilt := rawObject("ChaosExperiment", "spoilt", "2026-03-01T12:00:00.000000Z")
 	spoilt.Object["spec"] = map[string]any{"duration": "soon"}
-	w.r.Kube.Live = raw{w.kube, []unstructured.Unstructured{rawObject("ChaosExperiment", "sound", "2026-03-01T12:00:00.000000Z"), rawObject("ChaosExperiment", "lag", byHand), spoilt}}
+	w.r.Kube.Live = raw{
+		w.kube, []unstructured.Unstructured{
+			rawObject("ChaosExperiment", "sound", "2026-03-01T12:00:00.000000Z"), rawObject("ChaosExperiment", "lag", byHand), spoilt,
+		},
+	}
 	require.ErrorContains(t, w.r.RepairAll(t.Context()), "ChaosExperiment db/spoilt must be corrected or deleted")
 	require.Len(t, mended, 1)
 	require.Equal(t, v1alpha1.ExperimentFailed, mended["lag"].Phase)
-	requireCondition(t, mended["lag"].Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, lifecycle.ReasonForged, "cannot be decoded", byHand)
+	requireCondition(t, mended["lag"].Conditions, v1alpha1.TargetsResolved, metav1.ConditionFalse, lifecycle.ReasonForged,
+		"cannot be decoded", byHand)
 }

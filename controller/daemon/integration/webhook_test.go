@@ -49,17 +49,21 @@ func (w *world) ask(o, old client.Object, change ...func(*admissionv1.AdmissionR
 		q.Operation = admissionv1.Update
 		q.OldObject = runtime.RawExtension{Raw: encode(w, old)}
 	}
+
 	q.Object = runtime.RawExtension{Raw: encode(w, o)}
 	for _, c := range change {
 		c(q)
 	}
+
 	w.authorize = func(s authorizationv1.SubjectAccessReviewSpec) bool {
 		a := s.ResourceAttributes
-		require.Contains(w, []string{"delete pods", "list pods", "get secrets", "create chaosexperiments.mooring.dev"}, strings.TrimSuffix(a.Verb+" "+a.Resource+"."+a.Group, "."))
+		require.Contains(w, []string{"delete pods", "list pods", "get secrets", "create chaosexperiments.mooring.dev"},
+			strings.TrimSuffix(a.Verb+" "+a.Resource+"."+a.Group, "."))
 		return s.User == "root"
 	}
 	out := httptest.NewRecorder()
-	w.r.Admission.ServeHTTP(out, httptest.NewRequest(http.MethodPost, "/here", bytes.NewReader(encode(w, &admissionv1.AdmissionReview{Request: q}))))
+	w.r.Admission.ServeHTTP(out,
+		httptest.NewRequest(http.MethodPost, "/here", bytes.NewReader(encode(w, &admissionv1.AdmissionReview{Request: q}))))
 	require.Equal(w, http.StatusOK, out.Code)
 	var review admissionv1.AdmissionReview
 	require.NoError(w, json.Unmarshal(out.Body.Bytes(), &review))
@@ -105,10 +109,18 @@ func TestWebhookRejectsInvalidResources(t *testing.T) {
 	}{
 		"experiment": {object: spec(func(*v1alpha1.ChaosExperimentSpec) {})},
 		"fault that cannot be": {object: spec(func(s *v1alpha1.ChaosExperimentSpec) {
-			s.Fault = v1alpha1.Fault{NetworkDelay: &v1alpha1.NetworkDelay{Delay: metav1.Duration{Duration: time.Second}, Jitter: new(crdtypes.Duration("2s"))}}
+			s.Fault = v1alpha1.Fault{
+				NetworkDelay: &v1alpha1.NetworkDelay{Delay: metav1.Duration{Duration: time.Second}, Jitter: new(crdtypes.Duration("2s"))},
+			}
 		}), says: "InvalidFault"},
-		"whole cluster": {object: spec(func(s *v1alpha1.ChaosExperimentSpec) { s.Target.Role, s.Target.Count = "", percentage("100%") }), says: "TooManyAffected"},
-		"no policy yet": {object: spec(func(s *v1alpha1.ChaosExperimentSpec) { s.Target.Policy = "later" }), warns: `DatabasePolicy "later" not found`},
+		"whole cluster": {object: spec(func(s *v1alpha1.ChaosExperimentSpec) {
+			s.Target.Role = ""
+			s.Target.Count = percentage("100%")
+		}), says: "TooManyAffected"},
+		"no policy yet": {
+			object: spec(func(s *v1alpha1.ChaosExperimentSpec) { s.Target.Policy = "later" }),
+			warns:  `DatabasePolicy "later" not found`,
+		},
 		"node cannot": {object: func(w *world) client.Object {
 			for _, n := range w.agents.nodes {
 				n.reply.Capabilities = []*agentpb.Capability{{Name: "net-delay", Detail: "no netem here"}}
@@ -121,25 +133,34 @@ func TestWebhookRejectsInvalidResources(t *testing.T) {
 			}
 			return w.unwritten()
 		}, says: "it is frozen already"},
-		"resize":             {object: resize(func(*v1alpha1.InstanceResizeSpec) {})},
-		"resize of nobody":   {object: resize(func(z *v1alpha1.InstanceResizeSpec) { z.Target.Cluster = "x" }), says: "NoMatch"},
-		"resize without end": {object: resize(func(z *v1alpha1.InstanceResizeSpec) { z.Resources.Memory = new(resource.MustParse("0")) }), says: "must be greater than 0"},
+		"resize":           {object: resize(func(*v1alpha1.InstanceResizeSpec) {})},
+		"resize of nobody": {object: resize(func(z *v1alpha1.InstanceResizeSpec) { z.Target.Cluster = "x" }), says: "NoMatch"},
+		"resize without end": {
+			object: resize(func(z *v1alpha1.InstanceResizeSpec) { z.Resources.Memory = new(resource.MustParse("0")) }),
+			says:   "must be greater than 0",
+		},
 		"policy of others' pods": {object: func(*world) client.Object {
 			p := fixture.Policy()
 			p.Name = "mine"
 			return p
 		}, says: "Conflict"},
 		"schedule of no day": {object: func(*world) client.Object {
-			return &v1alpha1.ChaosSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "s"}, Spec: v1alpha1.ChaosScheduleSpec{Schedule: "0 0 31 2 *"}}
+			return &v1alpha1.ChaosSchedule{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "s"},
+				Spec:       v1alpha1.ChaosScheduleSpec{Schedule: "0 0 31 2 *"},
+			}
 		}, says: reasonBadSchedule},
 		"template that cannot be": {object: func(*world) client.Object {
-			return &v1alpha1.ChaosTemplate{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "t"}, Spec: v1alpha1.ChaosTemplateSpec{Experiment: v1alpha1.TemplateExperiment{
-				Fault: v1alpha1.Fault{NetworkPartition: &v1alpha1.NetworkPartition{}}, Duration: metav1.Duration{Duration: -time.Second},
-			}}}
+			return &v1alpha1.ChaosTemplate{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "t"},
+				Spec: v1alpha1.ChaosTemplateSpec{Experiment: v1alpha1.TemplateExperiment{
+					Fault:    v1alpha1.Fault{NetworkPartition: &v1alpha1.NetworkPartition{}},
+					Duration: metav1.Duration{Duration: -time.Second},
+				}}}
 		}, says: "InvalidFault"},
 		"workflow without its template": {object: func(*world) client.Object {
 			return &v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "w"}, Spec: v1alpha1.ChaosWorkflowSpec{
-				Experiments: []v1alpha1.WorkflowExperiment{{Name: "a", Template: "later", Policy: "pg"}}, Steps: []v1alpha1.WorkflowStep{{Name: "s", Run: []string{"a"}}},
+				Experiments: []v1alpha1.WorkflowExperiment{{Name: "a", Template: "later", Policy: "pg"}},
+				Steps:       []v1alpha1.WorkflowStep{{Name: "s", Run: []string{"a"}}},
 			}}
 		}, warns: `ChaosTemplate "later" not found`},
 	} {
@@ -162,8 +183,11 @@ func TestWebhookRejectsInvalidResources(t *testing.T) {
 
 func TestWebhookAllowsPolicyRepairs(t *testing.T) {
 	w := newWorld(t)
-	p, old := fixture.Policy(), fixture.Policy()
-	p.Name, old.Name, old.Spec.Engine = "mine", "mine", "mysql"
+	p := fixture.Policy()
+	old := fixture.Policy()
+	p.Name = "mine"
+	old.Name = "mine"
+	old.Spec.Engine = "mysql"
 	r := w.ask(p, old)
 	require.True(t, r.Allowed)
 	require.Contains(t, r.Warnings[0], `"pg"`)
@@ -177,11 +201,15 @@ func TestPodKillRequiresDeletePermission(t *testing.T) {
 	t3 := &v1alpha1.ChaosTemplate{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "t"}, Spec: v1alpha1.ChaosTemplateSpec{
 		Experiment: v1alpha1.TemplateExperiment{Fault: kill, Duration: metav1.Duration{Duration: time.Minute}},
 	}}
-	s := &v1alpha1.ChaosSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "s"}, Spec: v1alpha1.ChaosScheduleSpec{Schedule: "@daily", Experiment: &e.Spec}}
+	s := &v1alpha1.ChaosSchedule{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "s"},
+		Spec:       v1alpha1.ChaosScheduleSpec{Schedule: "@daily", Experiment: &e.Spec},
+	}
 	require.NoError(t, w.kube.Create(t.Context(), t3.DeepCopy()))
 	o := &v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "w", UID: "w"}, Spec: v1alpha1.ChaosWorkflowSpec{
-		Experiments: []v1alpha1.WorkflowExperiment{{Name: "a", Template: "t", Policy: "pg"}}, Steps: []v1alpha1.WorkflowStep{{Name: "s", Run: []string{"a"}}},
-		Rights: &v1alpha1.WorkflowRights{DeletePods: true},
+		Experiments: []v1alpha1.WorkflowExperiment{{Name: "a", Template: "t", Policy: "pg"}},
+		Steps:       []v1alpha1.WorkflowStep{{Name: "s", Run: []string{"a"}}},
+		Rights:      &v1alpha1.WorkflowRights{DeletePods: true},
 	}}
 	nightly := &v1alpha1.ChaosSchedule{ObjectMeta: s.ObjectMeta, Spec: v1alpha1.ChaosScheduleSpec{Schedule: "@daily", Workflow: &o.Spec}}
 	unready := o.DeepCopy() // of which there would only be a warning otherwise
@@ -199,13 +227,17 @@ func TestPeerSelectionRequiresListPermission(t *testing.T) {
 	w := newWorld(t)
 	w.addresses()
 	web := fixture.Pod(0)
-	web.Namespace, web.Name, web.UID, web.Labels = "shop", "web", "web", map[string]string{"app": "web"}
+	web.Namespace = "shop"
+	web.Name = "web"
+	web.UID = "web"
+	web.Labels = map[string]string{"app": "web"}
 	web.Status.PodIPs = []corev1.PodIP{{IP: "10.3.0.1"}}
 	require.NoError(t, w.kube.Create(t.Context(), web))
 	from := func(namespace string) *v1alpha1.ChaosExperiment {
 		return w.unwritten(func(e *v1alpha1.ChaosExperiment) {
 			n := &e.Spec.Fault.NetworkDelay.NetworkTraffic
-			n.PeerNamespace, n.PeerPods = namespace, &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
+			n.PeerNamespace = namespace
+			n.PeerPods = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 		})
 	}
 	r := w.ask(from("shop"), nil)
@@ -227,9 +259,13 @@ func TestNodeFaultRequiresPermissionForAllDatabases(t *testing.T) {
 	require.NoError(t, w.kube.Create(t.Context(), template.DeepCopy()))
 	for _, o := range []client.Object{
 		e, template,
-		&v1alpha1.ChaosSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "s"}, Spec: v1alpha1.ChaosScheduleSpec{Schedule: "@daily", Experiment: &e.Spec}},
+		&v1alpha1.ChaosSchedule{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "s"},
+			Spec:       v1alpha1.ChaosScheduleSpec{Schedule: "@daily", Experiment: &e.Spec},
+		},
 		&v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "w", UID: "w"}, Spec: v1alpha1.ChaosWorkflowSpec{
-			Experiments: []v1alpha1.WorkflowExperiment{{Name: "a", Template: "t", Policy: "pg"}}, Steps: []v1alpha1.WorkflowStep{{Name: "s", Run: []string{"a"}}},
+			Experiments: []v1alpha1.WorkflowExperiment{{Name: "a", Template: "t", Policy: "pg"}},
+			Steps:       []v1alpha1.WorkflowStep{{Name: "s", Run: []string{"a"}}},
 		}},
 	} {
 		r := w.ask(o, nil)
@@ -237,6 +273,7 @@ func TestNodeFaultRequiresPermissionForAllDatabases(t *testing.T) {
 		require.Contains(t, r.Result.Message, `databases in namespace "shop", and alice has no permission to create experiments there`)
 		require.True(t, w.ask(o, nil, func(q *admissionv1.AdmissionRequest) { q.UserInfo.Username = "root" }).Allowed)
 	}
+
 	for i := range 3 {
 		pod := w.pod(i)
 		pod.Namespace = "shop"
@@ -247,7 +284,10 @@ func TestNodeFaultRequiresPermissionForAllDatabases(t *testing.T) {
 
 func TestInvalidResourceCanBeSuspendedAndDeleted(t *testing.T) {
 	w := newWorld(t)
-	s := &v1alpha1.ChaosSchedule{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "s"}, Spec: v1alpha1.ChaosScheduleSpec{Schedule: "0 0 31 2 *"}}
+	s := &v1alpha1.ChaosSchedule{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "s"},
+		Spec:       v1alpha1.ChaosScheduleSpec{Schedule: "0 0 31 2 *"},
+	}
 	with := func(change func(*v1alpha1.ChaosSchedule)) bool {
 		after := s.DeepCopy()
 		change(after)
@@ -257,7 +297,8 @@ func TestInvalidResourceCanBeSuspendedAndDeleted(t *testing.T) {
 	require.True(t, with(func(s *v1alpha1.ChaosSchedule) { s.Spec.Suspend = true }))
 	require.False(t, with(func(s *v1alpha1.ChaosSchedule) { s.Spec.Schedule = "0 0 30 2 *" }))
 	require.True(t, with(func(s *v1alpha1.ChaosSchedule) {
-		s.Spec.Schedule, s.DeletionTimestamp = "0 0 30 2 *", &metav1.Time{Time: w.clock}
+		s.Spec.Schedule = "0 0 30 2 *"
+		s.DeletionTimestamp = &metav1.Time{Time: w.clock}
 	}))
 }
 
@@ -265,7 +306,9 @@ func TestTheControllersOwnExperimentsAreTaken(t *testing.T) {
 	w := newWorld(t)
 	e := w.unwritten(func(e *v1alpha1.ChaosExperiment) {
 		e.Spec.Fault = v1alpha1.Fault{PodKill: &v1alpha1.PodKill{}}
-		e.OwnerReferences = []metav1.OwnerReference{{APIVersion: "mooring.dev/v1alpha1", Kind: "ChaosSchedule", Name: "nightly", UID: "s", Controller: new(true)}}
+		e.OwnerReferences = []metav1.OwnerReference{
+			{APIVersion: "mooring.dev/v1alpha1", Kind: "ChaosSchedule", Name: "nightly", UID: "s", Controller: new(true)},
+		}
 	})
 	require.False(t, w.ask(e, nil).Allowed, "anybody can claim an owner")
 	require.True(t, w.ask(e, nil, func(q *admissionv1.AdmissionRequest) {
@@ -293,11 +336,17 @@ func TestAPIServerReachesTheLeadersWebhook(t *testing.T) {
 		return err
 	}
 	require.ErrorContains(t, place(), "mooring-controller-1")
-	require.NoError(t, w.kube.Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: "mooring-controller-1"}, Status: corev1.PodStatus{PodIP: "127.0.0.1"}}))
+	require.NoError(t, w.kube.Create(t.Context(), &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: "mooring-controller-1"},
+		Status:     corev1.PodStatus{PodIP: "127.0.0.1"},
+	}))
 	require.NoError(t, place(), "somebody may have deleted the configuration")
 	require.NoError(t, w.kube.Create(t.Context(), &admissionregistrationv1.ValidatingWebhookConfiguration{
 		ObjectMeta: metav1.ObjectMeta{Name: webhookName}, Webhooks: []admissionregistrationv1.ValidatingWebhook{{
-			Name: "webhook.mooring.dev", ClientConfig: admissionregistrationv1.WebhookClientConfig{Service: &admissionregistrationv1.ServiceReference{Namespace: "mooring-system", Name: webhookName}},
+			Name: "webhook.mooring.dev",
+			ClientConfig: admissionregistrationv1.WebhookClientConfig{
+				Service: &admissionregistrationv1.ServiceReference{Namespace: "mooring-system", Name: webhookName},
+			},
 		}},
 	}))
 	require.NoError(t, place())
@@ -315,8 +364,14 @@ func TestAPIServerReachesTheLeadersWebhook(t *testing.T) {
 		require.Regexp(t, "^/[a-z0-9]+$", *c.Webhooks[0].ClientConfig.Service.Path, "the API server takes no other")
 		roots := x509.NewCertPool()
 		require.True(t, roots.AppendCertsFromPEM(c.Webhooks[0].ClientConfig.CABundle))
-		server := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: "mooring-webhook.mooring-system.svc"}, DisableKeepAlives: true}}
-		r, err := server.Post("https://"+l.Addr().String()+*c.Webhooks[0].ClientConfig.Service.Path, "application/json", bytes.NewReader([]byte("{}")))
+		server := http.Client{
+			Transport: &http.Transport{
+				TLSClientConfig:   &tls.Config{RootCAs: roots, ServerName: "mooring-webhook.mooring-system.svc"},
+				DisableKeepAlives: true,
+			},
+		}
+		r, err := server.Post("https://"+l.Addr().String()+*c.Webhooks[0].ClientConfig.Service.Path, "application/json",
+			bytes.NewReader([]byte("{}")))
 		if err != nil {
 			return err
 		}
@@ -346,18 +401,27 @@ func TestAPIServerReachesTheLeadersWebhook(t *testing.T) {
 
 // FuzzReview has the webhook judge any object of any kind: it answers, whatever that is.
 func FuzzReview(f *testing.F) {
-	f.Add("ChaosExperiment", []byte(`{"spec":{"target":{"policy":"pg","count":"101%"},"fault":{"networkDelay":{"delay":"-1s"}},"duration":"1ns"}}`), true)
+	f.Add("ChaosExperiment",
+		[]byte(`{"spec":{"target":{"policy":"pg","count":"101%"},"fault":{"networkDelay":{"delay":"-1s"}},"duration":"1ns"}}`), true)
 	f.Add("ChaosSchedule", []byte(`{"spec":{"schedule":"@every 1ns","timeZone":"../../etc"}}`), false)
 	f.Add("ChaosTemplate", []byte(`{"spec":{"experiment":{"fault":{}}}}`), true)
 	f.Add("ChaosWorkflow", []byte(`{"spec":{"steps":[{}],"experiments":[{"template":"x"}],"approved":["",""]}}`), false)
 	f.Add("InstanceResize", []byte(`{"spec":{"target":{"policy":"pg"},"resources":{"cpu":"1e99","memory":-1},"timeout":"x"}}`), true)
-	f.Add("DatabasePolicy", []byte(`{"metadata":{"namespace":"db"},"spec":{"selector":{"matchExpressions":[{"operator":"?"}]},"role":{}}}`), true)
+	f.Add("DatabasePolicy",
+		[]byte(`{"metadata":{"namespace":"db"},"spec":{"selector":{"matchExpressions":[{"operator":"?"}]},"role":{}}}`), true)
 	f.Fuzz(func(t *testing.T, kind string, object []byte, create bool) {
 		w := newWorld(t)
-		q := &admissionv1.AdmissionRequest{Kind: metav1.GroupVersionKind{Kind: kind}, Operation: admissionv1.Update, Namespace: "db", Object: runtime.RawExtension{Raw: object}, OldObject: runtime.RawExtension{Raw: []byte("{}")}}
+		q := &admissionv1.AdmissionRequest{
+			Kind:      metav1.GroupVersionKind{Kind: kind},
+			Operation: admissionv1.Update,
+			Namespace: "db",
+			Object:    runtime.RawExtension{Raw: object},
+			OldObject: runtime.RawExtension{Raw: []byte("{}")},
+		}
 		if create {
 			q.Operation = admissionv1.Create
 		}
+
 		w.authorize = func(authorizationv1.SubjectAccessReviewSpec) bool { return true }
 		r := w.r.Admission.Review(t.Context(), q)
 		require.Equal(t, r.Allowed, r.Result == nil)

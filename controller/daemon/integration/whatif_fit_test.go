@@ -63,7 +63,8 @@ func (w *world) addNodes(nodes ...string) {
 func (w *world) giveLocalVolume(i int) {
 	w.Helper()
 	pod := w.pod(i)
-	require.NoError(w, yaml.Unmarshal(fmt.Appendf(nil, "[{name: data, persistentVolumeClaim: {claimName: data-%d}}]", i), &pod.Spec.Volumes))
+	require.NoError(w,
+		yaml.Unmarshal(fmt.Appendf(nil, "[{name: data, persistentVolumeClaim: {claimName: data-%d}}]", i), &pod.Spec.Volumes))
 	require.NoError(w, yaml.Unmarshal([]byte("[{name: data, mountPath: /data}]"), &pod.Spec.Containers[0].VolumeMounts))
 	w.update(pod)
 	w.instance(i).DataDir = "/data/db"
@@ -258,6 +259,7 @@ func (w *world) alsoList(pod *corev1.Pod) {
 		} else {
 			err = before(ctx, c, list, options...)
 		}
+
 		pods, isPods := list.(*corev1.PodList)
 		asked := new(client.ListOptions).ApplyOptions(options)
 		if isPods && asked.Namespace == "" && asked.FieldSelector == nil && asked.LabelSelector == nil {
@@ -337,7 +339,9 @@ func TestAVolumeGrowsOnlyIfTheDiskOfItsNodeHasTheSpace(t *testing.T) {
 				s.createAll(freeDisk("n0", c.free))
 			}
 			if c.shared > 0 {
-				s.instance(0).Volumes = []*agentpb.Volume{{Directory: "data", SizeBytes: 500 << 30, UsedBytes: 500<<30 - c.shared, AvailableBytes: c.shared}}
+				s.instance(0).Volumes = []*agentpb.Volume{
+					{Directory: "data", SizeBytes: 500 << 30, UsedBytes: 500<<30 - c.shared, AvailableBytes: c.shared},
+				}
 			}
 
 			s.run(1)
@@ -418,7 +422,8 @@ func TestAPodWithoutALimitCannotGrowInPlace(t *testing.T) {
 	pod := w.pod(0)
 	delete(pod.Spec.Containers[0].Resources.Limits, corev1.ResourceCPU)
 	w.update(pod)
-	w.requireNodes(w.askFit("pg-0", v1alpha1.FitRequest{CPU: sizeOf("2")}), map[string]string{"in place": "does-not-fit: .* has no cpu limit"})
+	w.requireNodes(w.askFit("pg-0", v1alpha1.FitRequest{CPU: sizeOf("2")}),
+		map[string]string{"in place": "does-not-fit: .* has no cpu limit"})
 }
 
 func TestAQuestionAboutAPoolIncludesANodeOfTwoPools(t *testing.T) {

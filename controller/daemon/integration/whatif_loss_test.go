@@ -258,7 +258,8 @@ func TestALossNamesItsScope(t *testing.T) {
 
 	out, status := u.run("capacity", "--without=n2")
 	require.Equal(t, 1, status)
-	require.Contains(t, out, "Without n2: unknown. Scope: namespace db. Not checked: the answer leaves out the databases of other namespaces")
+	require.Contains(t, out,
+		"Without n2: unknown. Scope: namespace db. Not checked: the answer leaves out the databases of other namespaces")
 	require.NotContains(t, out, "hidden")
 
 	out, _ = u.run("capacity", "--without=n2", "-o", "json")

@@ -34,7 +34,8 @@ func twoClusters(t *testing.T, steps ...v1alpha1.WorkflowStep) *world {
 	w.addMember(3) // a replica target needs a recognizable primary
 	w.instance(3).Configured = configuredAs(0)
 	primary := w.pod(3)
-	primary.Labels["cluster"], primary.Labels["role"] = "ledger", "primary"
+	primary.Labels["cluster"] = "ledger"
+	primary.Labels["role"] = "primary"
 	w.update(primary)
 	w.workflow(steps, func(s *v1alpha1.ChaosWorkflowSpec) { s.Experiments[0].Cluster = "ledger" })
 	return w
@@ -81,6 +82,7 @@ func TestStepWaitsForARunningExperiment(t *testing.T) {
 				w.fresh()
 				w.after(3 * time.Minute)
 			}
+
 			w.lagEnds()
 			o, _ := w.march()
 			require.Equal(t, w.clock, o.Status.Steps[0].StartedAt.UTC())
@@ -91,6 +93,7 @@ func TestStepWaitsForARunningExperiment(t *testing.T) {
 				require.Equal(t, v1alpha1.ExperimentActive, w.phase(name))
 				w.over(w.born()[name])
 			}
+
 			w.after(time.Minute)
 			o, _ = w.march()
 			require.Equal(t, v1alpha1.WorkflowSucceeded, o.Status.Phase)
@@ -114,7 +117,8 @@ func TestAStepWaitsForAResize(t *testing.T) {
 }
 
 func TestAStepDoesNotWaitForEver(t *testing.T) {
-	three, short := crdtypes.Duration("3m"), crdtypes.Duration("30s")
+	three := crdtypes.Duration("3m")
+	short := crdtypes.Duration("30s")
 	for name, c := range map[string]struct {
 		timeout *crdtypes.Duration
 		limit   time.Duration
@@ -134,6 +138,7 @@ func TestAStepDoesNotWaitForEver(t *testing.T) {
 				require.Equal(t, time.Second, after)
 				w.after(after)
 			}
+
 			o, _ := w.march()
 			require.Equal(t, v1alpha1.WorkflowFailed, o.Status.Phase)
 			requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed",
@@ -150,7 +155,8 @@ func TestStepWaitsOnceWithOlderCRDs(t *testing.T) {
 	o.Status.WaitsSince = nil
 	require.NoError(t, w.kube.Status().Update(t.Context(), o))
 	o, _ = w.march()
-	requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", `step "hit": could not start`, `"db/lag" is in progress`)
+	requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", `step "hit": could not start`,
+		`"db/lag" is in progress`)
 	require.Len(t, w.born(), 1)
 }
 
@@ -196,7 +202,8 @@ func TestAStepThatWaitsCanBeStopped(t *testing.T) {
 		w.lagEnds()
 		returns(w, weekend)
 		o, _ := w.march()
-		requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, leader.ReasonTooLate, `step "hit"`, "if you still need it")
+		requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, leader.ReasonTooLate, `step "hit"`,
+			"if you still need it")
 		require.Len(t, w.born(), 1)
 	})
 }
@@ -221,14 +228,21 @@ func TestOfTwoStepsOneBegins(t *testing.T) {
 		config        v1alpha1.ChaosConfig
 		says          string
 	}{
-		"in the same database clusters": {hit("slow", "frozen"), hit("frozen", "slow"), v1alpha1.ChaosConfig{}, "is also waiting for database cluster"},
-		"in the last place":             {hit("slow"), hit("frozen"), v1alpha1.ChaosConfig{MaxActive: &one}, "and 1 others are ahead in the queue"},
+		"in the same database clusters": {
+			hit("slow", "frozen"), hit("frozen", "slow"), v1alpha1.ChaosConfig{}, "is also waiting for database cluster",
+		},
+		"in the last place": {
+			hit("slow"), hit("frozen"), v1alpha1.ChaosConfig{MaxActive: &one}, "and 1 others are ahead in the queue",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := twoClusters(t, c.first)
 			w.configured(c.config)
 			other := w.payday()
-			other.Name, other.UID, other.ResourceVersion, other.Spec.Steps = "other", "vvvvvvvv", "", []v1alpha1.WorkflowStep{c.second}
+			other.Name = "other"
+			other.UID = "vvvvvvvv"
+			other.ResourceVersion = ""
+			other.Spec.Steps = []v1alpha1.WorkflowStep{c.second}
 			require.NoError(t, w.kube.Create(t.Context(), other))
 			turn := func(name string) time.Duration {
 				after, err := w.r.reconcile(t.Context(), key{kindWorkflow, "db", name})
@@ -238,7 +252,8 @@ func TestOfTwoStepsOneBegins(t *testing.T) {
 			waits := func(says string) {
 				require.Equal(t, waitAgain, turn("other"))
 				require.NoError(t, w.kube.Get(t.Context(), client.ObjectKeyFromObject(other), other))
-				requireCondition(t, other.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Running", `step "hit" waits`, says)
+				requireCondition(t, other.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Running",
+					`step "hit" waits`, says)
 			}
 			require.Equal(t, atOnce, turn("payday"))
 			require.Empty(t, w.born())
@@ -250,6 +265,7 @@ func TestOfTwoStepsOneBegins(t *testing.T) {
 			for name := range w.born() {
 				require.Equal(t, v1alpha1.ExperimentActive, w.phase(name))
 			}
+
 			waits("in progress")
 			for _, e := range w.born() {
 				w.over(e)
@@ -266,7 +282,9 @@ func TestClaimExpires(t *testing.T) {
 	require.NoError(t, err)
 	again := w.payday()
 	require.NoError(t, w.kube.Delete(t.Context(), w.payday()))
-	again.UID, again.ResourceVersion, again.Status = "wwwwwww2", "", v1alpha1.ChaosWorkflowStatus{}
+	again.UID = "wwwwwww2"
+	again.ResourceVersion = ""
+	again.Status = v1alpha1.ChaosWorkflowStatus{}
 	again.Annotations = nil
 	require.NoError(t, w.kube.Create(t.Context(), again))
 	w.requireStepWaits("is ahead in the queue")
@@ -283,18 +301,21 @@ func TestAStepThatWaitsRunsNoTemplateThatWasChangedMeanwhile(t *testing.T) {
 	template.Generation++
 	w.update(&template)
 	o, _ := w.march()
-	requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", `"frozen" changed after the workflow started`)
+	requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed",
+		`"frozen" changed after the workflow started`)
 }
 
 func TestAStepDoesNotWaitForItself(t *testing.T) {
-	one, minute := int32(1), crdtypes.Duration("1m")
+	one := int32(1)
+	minute := crdtypes.Duration("1m")
 	for limit, c := range map[string]v1alpha1.ChaosConfig{"maxActive": {MaxActive: &one}, "maxPerHour": {MaxPerHour: &one}} {
 		says := "2 experiments must start together, but spec.chaos." + limit
 		t.Run(limit, func(t *testing.T) {
 			w := busy(t, v1alpha1.WorkflowStep{Name: "rest", Pause: &minute}, hit("slow", "frozen"))
 			w.configured(c)
 			o, _ := w.march()
-			requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", `not started: step "hit"`, says)
+			requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed",
+				`not started: step "hit"`, says)
 			require.Empty(t, o.Status.Steps)
 		})
 		t.Run(limit+" that was set meanwhile", func(t *testing.T) {
@@ -338,6 +359,7 @@ func TestWorkflowResolvesItsTargets(t *testing.T) {
 		}
 		require.Equal(t, v1alpha1.ExperimentActive, w.phase("payday."+step+".slow"))
 	}
+
 	require.NotZero(t, waited)
 	require.Less(t, waited, 8)
 }
@@ -355,8 +377,12 @@ func TestOfTwoStepsOneBreaksAWholeNode(t *testing.T) {
 		template.Spec.Experiment.Fault = restart()
 		w.update(&template)
 	}
+
 	other := w.payday()
-	other.Name, other.UID, other.ResourceVersion, other.Spec.Steps = "other", "vvvvvvvv", "", []v1alpha1.WorkflowStep{hit("frozen")}
+	other.Name = "other"
+	other.UID = "vvvvvvvv"
+	other.ResourceVersion = ""
+	other.Spec.Steps = []v1alpha1.WorkflowStep{hit("frozen")}
 	require.NoError(t, w.kube.Create(t.Context(), other))
 	for _, c := range []struct {
 		name  string
@@ -366,6 +392,8 @@ func TestOfTwoStepsOneBreaksAWholeNode(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, c.after, after, c.name)
 	}
+
 	require.NoError(t, w.kube.Get(t.Context(), client.ObjectKeyFromObject(other), other))
-	requireCondition(t, other.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Running", "is also waiting to run a node fault and is ahead in the queue")
+	requireCondition(t, other.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Running",
+		"is also waiting to run a node fault and is ahead in the queue")
 }

@@ -27,13 +27,22 @@ func (w *world) workflow(steps []v1alpha1.WorkflowStep, change ...func(*v1alpha1
 		t := &v1alpha1.ChaosTemplate{ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: name}, Spec: v1alpha1.ChaosTemplateSpec{
 			Guidance: v1alpha1.Guidance{Proves: "x", Expect: "x", Emergency: []string{"x"}},
 			Experiment: v1alpha1.TemplateExperiment{
-				Target: v1alpha1.TemplateTarget{Role: v1alpha1.Replica}, Fault: v1alpha1.Fault{Freeze: &v1alpha1.Freeze{}}, Duration: metav1.Duration{Duration: time.Minute},
+				Target:   v1alpha1.TemplateTarget{Role: v1alpha1.Replica},
+				Fault:    v1alpha1.Fault{Freeze: &v1alpha1.Freeze{}},
+				Duration: metav1.Duration{Duration: time.Minute},
 			},
 		}}
 		require.NoError(w, w.kube.Create(w.Context(), t))
 	}
+
 	o := &v1alpha1.ChaosWorkflow{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "db", Name: "payday", UID: "wwwwwwww", Generation: 1, CreationTimestamp: metav1.NewTime(w.clock)},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:         "db",
+			Name:              "payday",
+			UID:               "wwwwwwww",
+			Generation:        1,
+			CreationTimestamp: metav1.NewTime(w.clock),
+		},
 		Spec: v1alpha1.ChaosWorkflowSpec{Steps: steps, OnFailure: v1alpha1.FailureStop, Experiments: []v1alpha1.WorkflowExperiment{
 			{Name: "slow", Template: "slow", Policy: "pg"}, {Name: "frozen", Template: "frozen", Policy: "pg", Cluster: "orders"},
 		}},
@@ -82,7 +91,8 @@ func TestAWorkflowTakesItsStepsOneAfterAnother(t *testing.T) {
 	w := newWorld(t)
 	minute := crdtypes.Duration("1m")
 	w.workflow([]v1alpha1.WorkflowStep{
-		{Name: "first", Run: []string{"slow"}}, {Name: "rest", Pause: &minute}, {Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}},
+		{Name: "first", Run: []string{"slow"}}, {Name: "rest", Pause: &minute},
+		{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}},
 		{Name: "both", Run: []string{"slow", "frozen"}},
 	})
 	o, _ := w.march()
@@ -128,7 +138,9 @@ func TestAWorkflowStopsWhereAStepFails(t *testing.T) {
 		e := w.born()[name]
 		before := e.DeepCopy()
 		e.Status.Phase = v1alpha1.ExperimentRefused
-		e.Status.Conditions = []metav1.Condition{kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionFalse, 1, "NoMatch", "nobody is meant")}
+		e.Status.Conditions = []metav1.Condition{
+			kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionFalse, 1, "NoMatch", "nobody is meant"),
+		}
 		require.NoError(w, w.kube.Status().Patch(w.Context(), e, client.MergeFrom(before)))
 	}
 	t.Run("by default", func(t *testing.T) {
@@ -163,12 +175,18 @@ func TestAWorkflowStopsWhereAStepFails(t *testing.T) {
 	})
 	t.Run("and takes nobody else's experiment for its own", func(t *testing.T) {
 		// The API server lets nobody name a ChaosWorkflow, but anything else with its uid.
-		for _, owners := range [][]metav1.OwnerReference{nil, {{APIVersion: "v1", Kind: "ConfigMap", Name: "payday", UID: "wwwwwwww", Controller: new(true)}}} {
+		for _, owners := range [][]metav1.OwnerReference{
+			nil, {{APIVersion: "v1", Kind: "ConfigMap", Name: "payday", UID: "wwwwwwww", Controller: new(true)}},
+		} {
 			w := newWorld(t)
 			w.workflow(steps)
-			w.experiment(func(e *v1alpha1.ChaosExperiment) { e.Name, e.OwnerReferences = "payday.first.slow", owners })
+			w.experiment(func(e *v1alpha1.ChaosExperiment) {
+				e.Name = "payday.first.slow"
+				e.OwnerReferences = owners
+			})
 			o, _ := w.march()
-			requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", "another experiment with this name")
+			requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed",
+				"another experiment with this name")
 		}
 	})
 }
@@ -178,9 +196,14 @@ func TestWorkflowIsValidatedBeforeItStarts(t *testing.T) {
 		change func(*v1alpha1.ChaosWorkflowSpec)
 		says   string
 	}{
-		"no such template": {func(s *v1alpha1.ChaosWorkflowSpec) { s.Experiments[1].Template = "frosen" }, `ChaosTemplate "frosen" not found`},
-		"no such policy":   {func(s *v1alpha1.ChaosWorkflowSpec) { s.Experiments[1].Policy = "my" }, `DatabasePolicy "my" not found`},
-		"too long":         {func(s *v1alpha1.ChaosWorkflowSpec) { d := crdtypes.Duration("1h"); s.Experiments[1].Duration = &d }, "exceeds spec.chaos.maxDuration of policy"},
+		"no such template": {
+			func(s *v1alpha1.ChaosWorkflowSpec) { s.Experiments[1].Template = "frosen" }, `ChaosTemplate "frosen" not found`,
+		},
+		"no such policy": {func(s *v1alpha1.ChaosWorkflowSpec) { s.Experiments[1].Policy = "my" }, `DatabasePolicy "my" not found`},
+		"too long": {
+			func(s *v1alpha1.ChaosWorkflowSpec) { d := crdtypes.Duration("1h"); s.Experiments[1].Duration = &d },
+			"exceeds spec.chaos.maxDuration of policy",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -192,6 +215,7 @@ func TestWorkflowIsValidatedBeforeItStarts(t *testing.T) {
 			require.Empty(t, w.born())
 		})
 	}
+
 	t.Run("a template that asks", func(t *testing.T) {
 		w := newWorld(t)
 		w.workflow([]v1alpha1.WorkflowStep{{Name: "first", Run: []string{"slow"}}})
@@ -200,14 +224,17 @@ func TestWorkflowIsValidatedBeforeItStarts(t *testing.T) {
 		tpl.Spec.Ask = []string{"statement"}
 		require.NoError(t, w.kube.Update(t.Context(), &tpl))
 		o, _ := w.march()
-		requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", "requires a value for statement")
+		requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed",
+			"requires a value for statement")
 	})
 }
 
 func TestExperimentsThatTakeTooLongAreAborted(t *testing.T) {
 	w := newWorld(t)
 	limit := crdtypes.Duration("10m")
-	w.workflow([]v1alpha1.WorkflowStep{{Name: "first", Run: []string{"slow", "frozen"}, Timeout: &limit}, {Name: "second", Run: []string{"slow"}}})
+	w.workflow([]v1alpha1.WorkflowStep{
+		{Name: "first", Run: []string{"slow", "frozen"}, Timeout: &limit}, {Name: "second", Run: []string{"slow"}},
+	})
 	_, after := w.march()
 	require.Equal(t, 10*time.Minute, after)
 	w.over(w.born()["payday.first.frozen"])
@@ -220,15 +247,18 @@ func TestExperimentsThatTakeTooLongAreAborted(t *testing.T) {
 	e.Status.Phase = v1alpha1.ExperimentAborted
 	require.NoError(t, w.kube.Status().Update(t.Context(), e))
 	o, _ = w.march()
-	requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", `step "first": not finished within 10m0s: payday.first.slow is Aborted`)
+	requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed",
+		`step "first": not finished within 10m0s: payday.first.slow is Aborted`)
 	require.Len(t, w.born(), 2)
 }
 
 func TestStepsInParallelBeginTogether(t *testing.T) {
-	rest, short := crdtypes.Duration("5m"), crdtypes.Duration("1m")
+	rest := crdtypes.Duration("5m")
+	short := crdtypes.Duration("1m")
 	steps := []v1alpha1.WorkflowStep{
 		{Name: "all", Parallel: []v1alpha1.ParallelStep{
-			{Name: "break", Run: []string{"slow"}}, {Name: "rest", Pause: &rest}, {Name: "well", Settled: &v1alpha1.Settled{Policy: "pg", For: &short}},
+			{Name: "break", Run: []string{"slow"}}, {Name: "rest", Pause: &rest},
+			{Name: "well", Settled: &v1alpha1.Settled{Policy: "pg", For: &short}},
 		}},
 		{Name: "then", Run: []string{"frozen"}},
 	}
@@ -260,7 +290,8 @@ func TestStepsInParallelBeginTogether(t *testing.T) {
 		require.Equal(t, v1alpha1.WorkflowRunning, o.Status.Phase)
 		w.after(5 * time.Minute)
 		o, _ = w.march()
-		requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", `step "all": break: payday.break.slow is Failed: the experiment was deleted`)
+		requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed",
+			`step "all": break: payday.break.slow is Failed: the experiment was deleted`)
 	})
 	t.Run("and end together when it is aborted", func(t *testing.T) {
 		w := newWorld(t)
@@ -284,7 +315,10 @@ func TestAWorkflowGivesTemplatesTheirParameters(t *testing.T) {
 	})
 	var template v1alpha1.ChaosTemplate
 	require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: "db", Name: "slow"}, &template))
-	template.Spec.Ask, template.Spec.Experiment.Fault = []string{"statement"}, v1alpha1.Fault{StatementDelay: &v1alpha1.StatementDelay{Statement: "select 1", Delay: metav1.Duration{Duration: time.Second}}}
+	template.Spec.Ask = []string{"statement"}
+	template.Spec.Experiment.Fault = v1alpha1.Fault{
+		StatementDelay: &v1alpha1.StatementDelay{Statement: "select 1", Delay: metav1.Duration{Duration: time.Second}},
+	}
 	w.update(&template)
 	w.march()
 	require.Equal(t, "select 2", w.born()["payday.first.slow"].Spec.Fault.StatementDelay.Statement)
@@ -300,22 +334,27 @@ func TestAWorkflowRunsNoTemplateThatWasChangedMeanwhile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.workflow([]v1alpha1.WorkflowStep{{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}, {Name: "go", Run: []string{"slow"}}})
+			w.workflow([]v1alpha1.WorkflowStep{
+				{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}, {Name: "go", Run: []string{"slow"}},
+			})
 			o, _ := w.march()
 			if c.older {
 				o.Status.Templates = nil
 				require.NoError(t, w.kube.Status().Update(t.Context(), o))
 			}
+
 			o.Spec.Approved = []string{"look"}
 			w.update(o)
 			var template v1alpha1.ChaosTemplate
 			require.NoError(t, w.kube.Get(t.Context(), types.NamespacedName{Namespace: "db", Name: "slow"}, &template))
-			template.Generation, template.Spec.Experiment.Target.Role = 2, v1alpha1.Primary
+			template.Generation = 2
+			template.Spec.Experiment.Target.Role = v1alpha1.Primary
 			w.update(&template)
 			o, _ = w.march()
 			require.Len(t, w.born(), c.born)
 			if c.born == 0 {
-				requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed", `"slow" changed after the workflow started`)
+				requireCondition(t, o.Status.Conditions, v1alpha1.WorkflowComplete, metav1.ConditionFalse, "Failed",
+					`"slow" changed after the workflow started`)
 			}
 		})
 	}
@@ -329,7 +368,9 @@ func TestAWorkflowThatIsMadeAgainWaitsForTheOneBefore(t *testing.T) {
 	old := w.born()["payday.first.slow"]
 	again := o.DeepCopy()
 	require.NoError(t, w.kube.Delete(t.Context(), o))
-	again.UID, again.ResourceVersion, again.Status = "wwwwwww2", "", v1alpha1.ChaosWorkflowStatus{}
+	again.UID = "wwwwwww2"
+	again.ResourceVersion = ""
+	again.Status = v1alpha1.ChaosWorkflowStatus{}
 	again.Annotations = nil
 	require.NoError(t, w.kube.Create(t.Context(), again))
 	_, after := w.march()
@@ -345,9 +386,13 @@ func TestAWorkflowThatIsMadeAgainWaitsForTheOneBefore(t *testing.T) {
 
 func TestTheKillSwitchEndsWorkflows(t *testing.T) {
 	w := newWorld(t)
-	w.workflow([]v1alpha1.WorkflowStep{{Name: "first", Run: []string{"slow"}}, {Name: "second", Run: []string{"frozen"}}}, func(s *v1alpha1.ChaosWorkflowSpec) { s.OnFailure = v1alpha1.FailureContinue })
+	w.workflow([]v1alpha1.WorkflowStep{{Name: "first", Run: []string{"slow"}}, {Name: "second", Run: []string{"frozen"}}},
+		func(s *v1alpha1.ChaosWorkflowSpec) { s.OnFailure = v1alpha1.FailureContinue })
 	w.march()
-	require.NoError(t, w.kube.Create(t.Context(), &v1alpha1.MooringConfig{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName}, Spec: v1alpha1.MooringConfigSpec{Chaos: v1alpha1.ChaosConfig{Halt: true}}}))
+	require.NoError(t, w.kube.Create(t.Context(), &v1alpha1.MooringConfig{
+		ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName},
+		Spec:       v1alpha1.MooringConfigSpec{Chaos: v1alpha1.ChaosConfig{Halt: true}},
+	}))
 	_, err := w.r.reconcile(t.Context(), key{kindConfig, "", v1alpha1.ConfigName})
 	require.NoError(t, err)
 	require.True(t, w.payday().Spec.Abort)
@@ -489,7 +534,8 @@ func TestAWorkflowWaitsUntilDatabasesAreWell(t *testing.T) {
 	probed()
 	w.workflow(settled)
 	for _, n := range w.agents.nodes {
-		n.reply.Instances[0].Engine, n.reply.Instances[0].Active = "redis", &agentpb.Active{}
+		n.reply.Instances[0].Engine = "redis"
+		n.reply.Instances[0].Active = &agentpb.Active{}
 	}
 	waits(`the replication lag of pod "pg-1" is unknown`)
 	for _, n := range w.agents.nodes {
@@ -516,8 +562,12 @@ func TestAWorkflowWaitsUntilDatabasesAreWell(t *testing.T) {
 // look into templates.
 func TestWorkflowNeedsDeclaredRights(t *testing.T) {
 	peers := &v1alpha1.NetworkPartition{}
-	peers.PeerNamespace, peers.PeerService = "shop", "web"
-	for says, f := range map[string]v1alpha1.Fault{"rights.deletePods": {PodKill: &v1alpha1.PodKill{Unowned: true}}, "rights.listPodsIn": {NetworkPartition: peers}} {
+	peers.PeerNamespace = "shop"
+	peers.PeerService = "web"
+	for says, f := range map[string]v1alpha1.Fault{
+		"rights.deletePods": {PodKill: &v1alpha1.PodKill{Unowned: true}},
+		"rights.listPodsIn": {NetworkPartition: peers},
+	} {
 		w := newWorld(t)
 		w.workflow([]v1alpha1.WorkflowStep{{Name: "s", Run: []string{"slow"}}}, func(s *v1alpha1.ChaosWorkflowSpec) {
 			s.Rights = &v1alpha1.WorkflowRights{ListPodsIn: []string{"another"}}

@@ -29,6 +29,7 @@ func drilled(t *testing.T, slowFor time.Duration, change ...func(*v1alpha1.Chaos
 			w.agents.endFault(f, "deadline")
 		}
 	}
+
 	w.chaos("payday.first.slow")
 	require.Equal(t, v1alpha1.ExperimentRecovered, w.born()["payday.first.slow"].Status.Phase)
 	return w

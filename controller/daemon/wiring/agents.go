@@ -19,6 +19,7 @@ func (r *Reconcilers) FindAgents(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	best := map[string]*corev1.Pod{}
 	for i := range pods {
 		pod := &pods[i]
@@ -29,6 +30,7 @@ func (r *Reconcilers) FindAgents(ctx context.Context) error {
 			best[pod.Spec.NodeName] = pod
 		}
 	}
+
 	var all []fleet.Endpoint
 	for node, pod := range best {
 		all = append(all, fleet.Endpoint{
@@ -36,6 +38,7 @@ func (r *Reconcilers) FindAgents(ctx context.Context) error {
 			PodUID: string(pod.UID), Ready: kube.PodReady(pod),
 		})
 	}
+
 	r.Endpoints(all)
 	return nil
 }

@@ -84,9 +84,15 @@ func stripPod(pod *corev1.Pod) (*corev1.Pod, error) {
 
 	out := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: sharedText(pod.Namespace), Name: pod.Name, UID: pod.UID, ResourceVersion: pod.ResourceVersion, Generation: pod.Generation,
-			Labels: sharedLabels(pod.Labels), CreationTimestamp: pod.CreationTimestamp, DeletionTimestamp: pod.DeletionTimestamp,
-			OwnerReferences: sharedOwners(pod.OwnerReferences),
+			Namespace:         sharedText(pod.Namespace),
+			Name:              pod.Name,
+			UID:               pod.UID,
+			ResourceVersion:   pod.ResourceVersion,
+			Generation:        pod.Generation,
+			Labels:            sharedLabels(pod.Labels),
+			CreationTimestamp: pod.CreationTimestamp,
+			DeletionTimestamp: pod.DeletionTimestamp,
+			OwnerReferences:   sharedOwners(pod.OwnerReferences),
 		},
 		Spec: corev1.PodSpec{NodeName: pod.Spec.NodeName, HostNetwork: pod.Spec.HostNetwork},
 		Status: corev1.PodStatus{
@@ -110,7 +116,9 @@ func stripPod(pod *corev1.Pod) (*corev1.Pod, error) {
 	}
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodReady {
-			out.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: sharedText(c.Status), LastTransitionTime: c.LastTransitionTime}}
+			out.Status.Conditions = []corev1.PodCondition{
+				{Type: corev1.PodReady, Status: sharedText(c.Status), LastTransitionTime: c.LastTransitionTime},
+			}
 		}
 	}
 	if len(out.Status.Conditions) == 0 || out.Status.Conditions[0].Status != corev1.ConditionTrue {

@@ -31,7 +31,9 @@ func replica(i, total int) corev1.Pod {
 	pod.Namespace = fmt.Sprint("team-", i/50)
 	pod.Name = fmt.Sprint(application, "-", i%5)
 	pod.Labels = map[string]string{"app.kubernetes.io/name": application, "app.kubernetes.io/managed-by": "Helm"}
-	pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: application, UID: types.UID(application)}}
+	pod.OwnerReferences = []metav1.OwnerReference{
+		{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: application, UID: types.UID(application)},
+	}
 	pod.Spec.NodeName = fmt.Sprint("node-", i%(total/30))
 	pod.Status.PodIPs = []corev1.PodIP{{IP: fmt.Sprintf("10.0.%d.%d", i/250, i%250)}}
 	return pod

@@ -39,7 +39,10 @@ func NewSource(r *Reconcilers, add interface{ Add(Key) }) *Source { return &Sour
 
 // watched returns an object of each type that is watched.
 func watched() []client.Object {
-	return []client.Object{&corev1.Pod{}, &corev1.Service{}, &v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.InstanceResize{}, &v1alpha1.ChaosSchedule{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.MooringConfig{}, &v1alpha1.NodePool{}, kube.NodeMetadata()}
+	return []client.Object{
+		&corev1.Pod{}, &corev1.Service{}, &v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.InstanceResize{},
+		&v1alpha1.ChaosSchedule{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.MooringConfig{}, &v1alpha1.NodePool{}, kube.NodeMetadata(),
+	}
 }
 
 // Register subscribes to the events of a cache.
@@ -110,7 +113,8 @@ func (s *Source) Event(old, new any) {
 		if new == nil {
 			s.r.Experiments.Forget(o)
 		}
-		if was, ok := old.(*v1alpha1.ChaosExperiment); ok && (new == nil || len(o.Status.Targets) == 0 || lifecycle.Finished(o.Status.Phase) && !lifecycle.Finished(was.Status.Phase)) {
+		if was, ok := old.(*v1alpha1.ChaosExperiment); ok &&
+			(new == nil || len(o.Status.Targets) == 0 || lifecycle.Finished(o.Status.Phase) && !lifecycle.Finished(was.Status.Phase)) {
 			for i := range was.Status.Targets { // a force-deleted experiment can leave orphaned faults
 				s.add.Add(Key{Kind: KindNode, Name: was.Status.Targets[i].Node})
 			}
@@ -153,6 +157,7 @@ func (s *Source) owner(o client.Object) {
 	if by == nil {
 		return
 	}
+
 	switch by.Kind {
 	case "ChaosSchedule":
 		s.add.Add(Key{KindSchedule, o.GetNamespace(), by.Name})
@@ -171,9 +176,11 @@ func (s *Source) pools(names ...string) {
 	if s.r.Kube.List(ctx, &all) != nil {
 		return // the cache has not started; its initial events will follow
 	}
+
 	for i := range all.Items {
 		names = append(names, all.Items[i].Name)
 	}
+
 	for _, n := range names {
 		s.add.Add(Key{Kind: KindPool, Name: n})
 	}
@@ -311,6 +318,7 @@ func (s *Source) EnqueueAll(ctx context.Context) error {
 			s.add.Add(Key{Kind: optional})
 		}
 	}
+
 	add := func(k Kind, list client.ObjectList) error {
 		return errors.Join(s.r.Kube.List(ctx, list, kube.NoCopy), meta.EachListItem(list, func(o runtime.Object) error {
 			s.add.Add(keyOf(k, o.(client.Object)))

@@ -27,8 +27,10 @@ func wholePod(i int) corev1.Pod {
 	return corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: "db", Name: fmt.Sprint("pg-", i),
-			Annotations:     map[string]string{"checksum": "efef", kube.NetworkStatusAnnotation: "[]"},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "postgresql.cnpg.io/v1", Kind: "Cluster", Name: "pg", Controller: new(true)}},
+			Annotations: map[string]string{"checksum": "efef", kube.NetworkStatusAnnotation: "[]"},
+			OwnerReferences: []metav1.OwnerReference{
+				{APIVersion: "postgresql.cnpg.io/v1", Kind: "Cluster", Name: "pg", Controller: new(true)},
+			},
 		},
 		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "postgres", Image: "postgres:17", Env: []corev1.EnvVar{{Name: "TZ"}}}}},
 		Status: corev1.PodStatus{Conditions: []corev1.PodCondition{

@@ -34,7 +34,9 @@ func newMetrics(reg prometheus.Registerer) *Metrics {
 			Name: "mooring_controller_reconcile_errors_total", Help: "Reconciliations that failed and are retried, by kind of object.",
 		}, []string{"kind"}),
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "mooring_controller_reconcile_seconds", Help: "Duration of a reconciliation, by kind of object.", Buckets: []float64{.001, .01, .1, 1, 10},
+			Name:    "mooring_controller_reconcile_seconds",
+			Help:    "Duration of a reconciliation, by kind of object.",
+			Buckets: []float64{.001, .01, .1, 1, 10},
 		}, []string{"kind"}),
 		Epoch: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "mooring_controller_epoch", Help: "Fencing epoch of this controller while it is the leader, otherwise 0.",
@@ -75,21 +77,35 @@ type gauges struct {
 }
 
 // NewGauges returns the collector of the metrics that are computed at each scrape.
-func NewGauges(read func() client.Reader, depth func() int, agents func() map[string]int, without func(map[string]bool) int, expires func() time.Time) prometheus.Collector {
+func NewGauges(
+	read func() client.Reader, depth func() int, agents func() map[string]int, without func(map[string]bool) int, expires func() time.Time,
+) prometheus.Collector {
 	return &gauges{
 		read: read, depth: depth, agents: agents, without: without, expires: expires,
-		queue:       prometheus.NewDesc("mooring_controller_queue_depth", "Items waiting in the work queue.", nil, nil),
-		byState:     prometheus.NewDesc("mooring_controller_agents", "Agents by connection state, reported by the leader. Excludes disconnected agents that were connected in the last five minutes and may be restarting. AgentMissing counts nodes that run instances of a DatabasePolicy but no agent.", []string{"state"}, nil),
+		queue: prometheus.NewDesc("mooring_controller_queue_depth", "Items waiting in the work queue.", nil, nil),
+		byState: prometheus.NewDesc("mooring_controller_agents",
+			"Agents by connection state, reported by the leader. Excludes disconnected agents that were connected in the last five minutes and may be restarting. AgentMissing counts nodes that run instances of a DatabasePolicy but no agent.", []string{"state"}, nil),
 		experiments: prometheus.NewDesc("mooring_controller_experiments", "ChaosExperiments by phase.", []string{"phase"}, nil),
-		underTest:   prometheus.NewDesc("mooring_controller_cluster_under_experiment", "1 while an experiment has a fault in this database cluster, and for a minute after it. Otherwise absent.", []string{"namespace", "db_cluster"}, nil),
-		resizes:     prometheus.NewDesc("mooring_controller_resizes", "InstanceResizes by phase.", []string{"phase"}, nil),
-		percent:     prometheus.NewDesc("mooring_controller_resize_percent", "Progress of a running InstanceResize, in percent.", []string{"namespace", "resize"}, nil),
-		lost:        prometheus.NewDesc("mooring_controller_lost_sizes", "Instances that lost the size set by an InstanceResize because their pods were recreated from a template with a different size. Absent if there are none.", []string{"namespace", "policy"}, nil),
-		policies:    prometheus.NewDesc("mooring_controller_policies", "DatabasePolicies.", nil, nil),
-		dead:        prometheus.NewDesc("mooring_controller_dead_instances", "Instances of a DatabasePolicy that are reported dead: the server responds neither to its own node nor to two other nodes.", []string{"namespace", "policy"}, nil),
-		unconfirmed: prometheus.NewDesc("mooring_controller_unconfirmed_deaths", "1 while an instance of a DatabasePolicy appears dead and fewer than two other nodes have an agent that can confirm it.", []string{"namespace", "policy"}, nil),
-		killSwitch:  prometheus.NewDesc("mooring_controller_kill_switch", "1 while the kill switch (spec.chaos.halt of MooringConfig) is on, otherwise 0. Absent if the controller cannot read it.", nil, nil),
-		certificate: prometheus.NewDesc("mooring_controller_certificate_expiration_timestamp_seconds", "Expiration time of the client certificate that this controller presents to agents, in seconds since the epoch. The controller cannot connect to agents after this time. Absent if no certificate is loaded.", nil, nil),
+		underTest: prometheus.NewDesc("mooring_controller_cluster_under_experiment",
+			"1 while an experiment has a fault in this database cluster, and for a minute after it. Otherwise absent.",
+			[]string{"namespace", "db_cluster"}, nil),
+		resizes: prometheus.NewDesc("mooring_controller_resizes", "InstanceResizes by phase.", []string{"phase"}, nil),
+		percent: prometheus.NewDesc("mooring_controller_resize_percent", "Progress of a running InstanceResize, in percent.",
+			[]string{"namespace", "resize"}, nil),
+		lost: prometheus.NewDesc("mooring_controller_lost_sizes",
+			"Instances that lost the size set by an InstanceResize because their pods were recreated from a template with a different size. Absent if there are none.", []string{"namespace", "policy"}, nil),
+		policies: prometheus.NewDesc("mooring_controller_policies", "DatabasePolicies.", nil, nil),
+		dead: prometheus.NewDesc("mooring_controller_dead_instances",
+			"Instances of a DatabasePolicy that are reported dead: the server responds neither to its own node nor to two other nodes.",
+			[]string{"namespace", "policy"}, nil),
+		unconfirmed: prometheus.NewDesc("mooring_controller_unconfirmed_deaths",
+			"1 while an instance of a DatabasePolicy appears dead and fewer than two other nodes have an agent that can confirm it.",
+			[]string{"namespace", "policy"}, nil),
+		killSwitch: prometheus.NewDesc("mooring_controller_kill_switch",
+			"1 while the kill switch (spec.chaos.halt of MooringConfig) is on, otherwise 0. Absent if the controller cannot read it.",
+			nil, nil),
+		certificate: prometheus.NewDesc("mooring_controller_certificate_expiration_timestamp_seconds",
+			"Expiration time of the client certificate that this controller presents to agents, in seconds since the epoch. The controller cannot connect to agents after this time. Absent if no certificate is loaded.", nil, nil),
 
 		targeted: prometheus.NewDesc("mooring_controller_pod_under_experiment",
 			"1 while an experiment has a fault in this pod, and for a minute after it. Otherwise absent.",
@@ -99,7 +115,10 @@ func NewGauges(read func() client.Reader, depth func() int, agents func() map[st
 
 // Describe implements prometheus.Collector.
 func (g *gauges) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{g.queue, g.byState, g.experiments, g.resizes, g.percent, g.lost, g.policies, g.dead, g.unconfirmed, g.certificate, g.killSwitch, g.underTest, g.targeted} {
+	for _, d := range []*prometheus.Desc{
+		g.queue, g.byState, g.experiments, g.resizes, g.percent, g.lost, g.policies, g.dead, g.unconfirmed, g.certificate, g.killSwitch,
+		g.underTest, g.targeted,
+	} {
 		out <- d
 	}
 	autoscale.DescribeMetrics(out)
@@ -118,10 +137,12 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 	if t := g.expires(); !t.IsZero() {
 		gauge(g.certificate, int(t.Unix()))
 	}
+
 	reader := g.read()
 	if reader == nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	if c, err := kube.ChaosConfig(ctx, reader); err == nil {
@@ -131,6 +152,7 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 		}
 		gauge(g.killSwitch, on)
 	}
+
 	var experiments v1alpha1.ChaosExperimentList
 	if reader.List(ctx, &experiments, kube.NoCopy) == nil {
 		for cluster, pods := range clustersUnderExperiment(experiments.Items, time.Now()) {
@@ -139,14 +161,17 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 				gauge(g.targeted, 1, cluster.Namespace, cluster.String(), pod)
 			}
 		}
+
 		counts := map[v1alpha1.ExperimentPhase]int{}
 		for i := range experiments.Items {
 			counts[experiments.Items[i].Status.Phase]++
 		}
+
 		for phase, n := range counts {
 			gauge(g.experiments, n, orNew(string(phase)))
 		}
 	}
+
 	var resizes v1alpha1.InstanceResizeList
 	if reader.List(ctx, &resizes, kube.NoCopy) == nil {
 		counts := map[v1alpha1.ResizePhase]int{v1alpha1.ResizeFailed: 0} // start at 0, so that an alert detects the first failure
@@ -163,13 +188,16 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 				}
 			}
 		}
+
 		for of, n := range lost {
 			gauge(g.lost, n, of[0], of[1])
 		}
+
 		for phase, n := range counts {
 			gauge(g.resizes, n, orNew(string(phase)))
 		}
 	}
+
 	var policies v1alpha1.DatabasePolicyList
 	if reader.List(ctx, &policies, kube.NoCopy) == nil {
 		gauge(g.policies, len(policies.Items))
@@ -184,6 +212,7 @@ func (g *gauges) Collect(out chan<- prometheus.Metric) {
 				nodes[in.Node] = true
 			}
 		}
+
 		delete(nodes, "") // unscheduled pods have no node
 		if n := g.without(nodes); n > 0 {
 			gauge(g.byState, n, string(fleet.Missing))

@@ -217,7 +217,8 @@ func (r *Reconcilers) Reconcile(ctx context.Context, k Key) (time.Duration, erro
 func (r *Reconcilers) Attempt(ctx context.Context, k Key) (after time.Duration, err error) {
 	defer func() {
 		if bug := recover(); bug != nil {
-			after, err = 0, fmt.Errorf("bug: %v\n%s", bug, debug.Stack())
+			after = 0
+			err = fmt.Errorf("bug: %v\n%s", bug, debug.Stack())
 		}
 	}()
 	return r.Reconcile(ctx, k)

@@ -27,6 +27,7 @@ func (r *Reconcilers) MarkOriginals(ctx context.Context) {
 			failure = err
 		}
 	}
+
 	if failure != nil && ctx.Err() == nil {
 		r.Log.Error("cannot protect earlier work from running again after a restore", "component", "controller", "err", failure)
 	}

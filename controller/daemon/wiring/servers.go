@@ -31,7 +31,8 @@ func NewServer(h http.Handler) *http.Server {
 
 // ServeWebhook serves the admission webhook on l until ctx ends.
 func (r *Reconcilers) ServeWebhook(ctx context.Context, l net.Listener) error {
-	return ServeOn(ctx, tls.NewListener(transport.NewLimitedListener(l, MaxClients), r.registrar.TLSConfig()), r.registrar.Protect(r.Admission))
+	return ServeOn(ctx, tls.NewListener(transport.NewLimitedListener(l, MaxClients), r.registrar.TLSConfig()),
+		r.registrar.Protect(r.Admission))
 }
 
 // ServeAdmission serves the webhook of package admission on l until ctx ends.

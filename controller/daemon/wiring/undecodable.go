@@ -51,12 +51,14 @@ func (r *Reconcilers) repairStatus(ctx context.Context, o *unstructured.Unstruct
 	if decodeErr == nil {
 		return nil
 	}
+
 	name := fmt.Sprintf("%s %s/%s", o.GetKind(), o.GetNamespace(), o.GetName())
 	bare := o.DeepCopy()
 	delete(bare.Object, "status")
 	if err := CheckDecodable(bare); err != nil {
 		return fmt.Errorf("%s must be corrected or deleted: %w", name, err)
 	}
+
 	patch, err := json.Marshal([]map[string]any{
 		{"op": "test", "path": "/metadata/resourceVersion", "value": o.GetResourceVersion()},
 		{"op": "replace", "path": "/status", "value": r.replacementStatus(o, decodeErr)},
@@ -67,6 +69,7 @@ func (r *Reconcilers) repairStatus(ctx context.Context, o *unstructured.Unstruct
 	if err != nil {
 		return fmt.Errorf("replace the status of %s: %w", name, err)
 	}
+
 	r.Log.Warn("replaced a status that could not be decoded", "component", "controller", "of", name, "err", decodeErr)
 	return nil
 }
@@ -88,7 +91,8 @@ func CheckDecodable(o *unstructured.Unstructured) error {
 // because its progress is unknown. Other kinds get an empty status, which their reconciler rebuilds.
 func (r *Reconcilers) replacementStatus(o *unstructured.Unstructured, decodeErr error) map[string]any {
 	failed := func(phase any, kind string) map[string]any {
-		c := kube.Condition(kind, metav1.ConditionFalse, o.GetGeneration(), lifecycle.ReasonForged, kube.Clip("the status was not written by a Mooring controller and cannot be decoded: "+decodeErr.Error()))
+		c := kube.Condition(kind, metav1.ConditionFalse, o.GetGeneration(), lifecycle.ReasonForged,
+			kube.Clip("the status was not written by a Mooring controller and cannot be decoded: "+decodeErr.Error()))
 		c.LastTransitionTime = metav1.NewTime(r.Now())
 		return map[string]any{"phase": phase, "conditions": []metav1.Condition{c}}
 	}

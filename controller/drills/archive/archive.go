@@ -37,6 +37,7 @@ func Open(where string) (*Archive, error) {
 	default:
 		return nil, fmt.Errorf("%q is neither an absolute directory nor s3://BUCKET/PREFIX", where)
 	}
+
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,8 @@ func TestADirectoryHoldsWholeFiles(t *testing.T) {
 }
 
 func TestNamesDoNotLeaveTheDirectory(t *testing.T) {
-	dir, outside := t.TempDir(), t.TempDir()
+	dir := t.TempDir()
+	outside := t.TempDir()
 	require.NoError(t, os.Symlink(outside, filepath.Join(dir, "link")))
 	a, err := Open(dir)
 	require.NoError(t, err)
@@ -67,6 +68,7 @@ func TestHungDirectoryDoesNotBlock(t *testing.T) {
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		require.ErrorContains(t, err, "did not respond")
 	}
+
 	close(hang)
 	require.NoError(t, a.Put(t.Context(), "x", nil))
 }
@@ -108,13 +110,15 @@ func TestABucketHoldsFiles(t *testing.T) {
 		}
 		require.Equal(t, "s3://drills/"+key, a.URL("db/x.html"))
 	}
+
 	a, err := Open("s3://others?insecure=true&region=eu-west-1&endpoint=" + endpoint)
 	require.NoError(t, err)
 	require.ErrorContains(t, a.Put(t.Context(), "x", nil), "bucket")
 }
 
 func TestAnImageWithoutAuthoritiesKnowsThePublicOnes(t *testing.T) {
-	none, own := x509.NewCertPool(), x509.NewCertPool()
+	none := x509.NewCertPool()
+	own := x509.NewCertPool()
 	server := httptest.NewTLSServer(nil)
 	defer server.Close()
 	own.AddCert(server.Certificate())
@@ -159,6 +163,7 @@ func TestInvalidLocations(t *testing.T) {
 		require.ErrorContains(t, err, says, where)
 		require.NotContains(t, err.Error(), "secr%")
 	}
+
 	_, err := Open("s3://drills")
 	require.NoError(t, err, "the rest has defaults")
 }

@@ -65,11 +65,12 @@ func openBucket(where string) (*Archive, error) {
 	if err != nil {
 		return nil, fmt.Errorf("endpoint %q: %w", endpoint, err)
 	}
-	return &Archive{at: &url.URL{Scheme: "s3", Host: u.Host, Path: "/" + prefix}, put: func(ctx context.Context, name string, data []byte) error {
-		_, err := c.PutObject(ctx, u.Host, path.Join(prefix, name), bytes.NewReader(data), int64(len(data)),
-			minio.PutObjectOptions{ContentType: mime.TypeByExtension(path.Ext(name))})
-		return err
-	}}, nil
+	return &Archive{at: &url.URL{Scheme: "s3", Host: u.Host, Path: "/" + prefix},
+		put: func(ctx context.Context, name string, data []byte) error {
+			_, err := c.PutObject(ctx, u.Host, path.Join(prefix, name), bytes.NewReader(data), int64(len(data)),
+				minio.PutObjectOptions{ContentType: mime.TypeByExtension(path.Ext(name))})
+			return err
+		}}, nil
 }
 
 // rootCAs returns the system's CA certificates. If there are none, as in the controller's image, it
@@ -78,6 +79,7 @@ func rootCAs(system *x509.CertPool) (*x509.CertPool, error) {
 	if !system.Equal(x509.NewCertPool()) {
 		return system, nil
 	}
+
 	known := x509.NewCertPool()
 	for r := range bundle.Roots() {
 		c, err := x509.ParseCertificate(r.Certificate)
@@ -99,6 +101,7 @@ func optionsOf(query string) (endpoint string, o *minio.Options, err error) {
 	if err != nil {
 		return "", nil, fmt.Errorf("parse bucket URL parameters: %w", err)
 	}
+
 	endpoint = "s3.amazonaws.com"
 	o = &minio.Options{
 		Creds:  credentials.NewChainCredentials([]credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}),

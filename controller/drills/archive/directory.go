@@ -33,6 +33,7 @@ func cancelable(write func(name string, data []byte) error) func(context.Context
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+
 		done := make(chan error, 1)
 		go func() {
 			defer func() { <-busy }()

@@ -52,21 +52,25 @@ func Run(ctx context.Context, config *rest.Config, pod string, log *slog.Logger)
 	if err := builder.AddToScheme(scheme); err != nil {
 		return err
 	}
+
 	// With a fixed mapping, the canary can start before the CRDs exist.
 	mapper := meta.NewDefaultRESTMapper(nil)
 	for _, kind := range []string{"Pod", "Secret", "Service"} {
 		mapper.Add(corev1.SchemeGroupVersion.WithKind(kind), meta.RESTScopeNamespace)
 	}
+
 	endpoints := corev1.SchemeGroupVersion.WithResource("endpoints")
 	mapper.AddSpecific(corev1.SchemeGroupVersion.WithKind("Endpoints"), endpoints, endpoints, meta.RESTScopeNamespace)
 	mapper.Add(discoveryv1.SchemeGroupVersion.WithKind("EndpointSlice"), meta.RESTScopeNamespace)
 	for _, kind := range []string{"ChaosExperiment", "DatabasePolicy"} {
 		mapper.Add(v1alpha1.GroupVersion().WithKind(kind), meta.RESTScopeNamespace)
 	}
+
 	c, err := client.NewWithWatch(config, client.Options{Scheme: scheme, Mapper: mapper})
 	if err != nil {
 		return err
 	}
+
 	newCanary(c, pod, log).run(ctx)
 	return nil
 }
@@ -104,6 +108,7 @@ func (c *canary) run(ctx context.Context) {
 			return
 		case <-changed:
 		}
+
 		for _, o := range store.List() {
 			e := o.(*v1alpha1.ChaosExperiment)
 			if !wantsCanary(e) && !isWriting(e) {
@@ -128,6 +133,7 @@ func decodeExperiment(o any) (any, error) {
 	if !ok {
 		return o, nil
 	}
+
 	identity := metav1.ObjectMeta{
 		Namespace: u.GetNamespace(), Name: u.GetName(), UID: u.GetUID(), ResourceVersion: u.GetResourceVersion(),
 	}
@@ -136,6 +142,7 @@ func decodeExperiment(o any) (any, error) {
 	if err != nil || e.Spec.Canary == nil || e.Status.Canary != nil && !isWriting(e) {
 		return &v1alpha1.ChaosExperiment{ObjectMeta: identity}, nil
 	}
+
 	e.ManagedFields = nil
 	return e, nil
 }

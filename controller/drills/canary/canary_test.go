@@ -41,7 +41,8 @@ func TestInvalidSettingsFailBeforeAnyConnection(t *testing.T) {
 			d.secret.Annotations = map[string]string{servicesAnnotation: "rw2, pooler"}
 		},
 		`selects pods that policy "pg" does not match`: func(d *drill) {
-			d.pods[1].Labels["app"], d.service.Spec.Selector["app"] = "web", "web"
+			d.pods[1].Labels["app"] = "web"
+			d.service.Spec.Selector["app"] = "web"
 		},
 	} {
 		t.Run(message, func(t *testing.T) {
@@ -84,7 +85,9 @@ func TestServicesWithoutASelector(t *testing.T) {
 		"Zalando": func(d *drill) { d.setEndpoints(d.service, podIP(0), 6432) },
 		"Crunchy": func(d *drill) {
 			leader := d.service.DeepCopy()
-			leader.Name, d.service.Spec.ClusterIP, d.service.Spec.Ports[0].Port = "ha", corev1.ClusterIPNone, 1
+			leader.Name = "ha"
+			d.service.Spec.ClusterIP = corev1.ClusterIPNone
+			d.service.Spec.Ports[0].Port = 1
 			d.others = append(d.others, leader)
 			d.setEndpoints(d.service, leader.Spec.ClusterIP, 5432)
 			d.setEndpoints(leader, podIP(0), 6432)

@@ -33,6 +33,7 @@ func (l *ledger) outages(attempts []attempt, stall time.Duration) (all []outage,
 			failures = append(failures, a.sent)
 		}
 	}
+
 	slices.SortFunc(acks, func(a, b attempt) int { return cmp.Compare(a.done, b.done) })
 	slices.Sort(failures)
 	failedIn := func(from, to time.Duration) bool {
@@ -45,6 +46,7 @@ func (l *ledger) outages(attempts []attempt, stall time.Duration) (all []outage,
 		if gap.length() < interval*3/2 {
 			continue
 		}
+
 		for _, pause := range l.pauses {
 			overlap := gap.overlap(pause)
 			downBefore := failedIn(gap.start, pause.start) || pause.start-gap.start >= suspectAfter
@@ -56,6 +58,7 @@ func (l *ledger) outages(attempts []attempt, stall time.Duration) (all []outage,
 				blind = append(blind, pause)
 			}
 		}
+
 		// Count only the failures from before acks[i] was sent. That write succeeded, so from then on
 		// the database was only slow.
 		if failedIn(gap.start, acks[i].sent) || gap.length()-gap.paused-acks[i].overhead >= stall {
@@ -74,12 +77,14 @@ func (l *ledger) blindSpot(fault span, outages []outage) (longest time.Duration)
 	if len(outages) > 0 {
 		period.end = max(fault.start, outages[len(outages)-1].start)
 	}
+
 	var acks []time.Duration
 	for _, a := range l.attempts {
 		if a.outcome == acknowledged {
 			acks = append(acks, a.done)
 		}
 	}
+
 	slices.Sort(acks)
 	for i := 1; i < len(acks); i++ {
 		gap := span{acks[i-1], acks[i]}

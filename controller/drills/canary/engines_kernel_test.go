@@ -45,7 +45,8 @@ func groupPair(t *testing.T) *pair {
 		return s
 	}
 	p := &pair{primary: start(0), replica: start(1)}
-	p.front, p.link = newProxy(t, p.primary), newProxy(t, nil)
+	p.front = newProxy(t, p.primary)
+	p.link = newProxy(t, nil)
 	p.drill = newDrill(t, "mysql", 2, port, p.front.port)
 	p.rows = mysqlRows(t)
 	query(t, p.primary, "SET GLOBAL group_replication_bootstrap_group = ON; "+joinGroup+
@@ -61,7 +62,8 @@ const joinGroup = "START GROUP_REPLICATION USER = 'r', PASSWORD = 'r'"
 func (p *pair) joinGroup() {
 	query(p.t, p.replica, joinGroup)
 	until(p.t, func() bool {
-		return query(p.t, p.replica, "SELECT COUNT(*) FROM performance_schema.replication_group_members WHERE MEMBER_STATE = 'ONLINE'") == "2"
+		return query(p.t, p.replica,
+			"SELECT COUNT(*) FROM performance_schema.replication_group_members WHERE MEMBER_STATE = 'ONLINE'") == "2"
 	})
 }
 
@@ -112,7 +114,8 @@ func TestMongoDBLosesNoMajorityCommitInAnElection(t *testing.T) {
 		c, err := mongo.Connect(options.Client().SetHosts([]string{host}).SetDirect(true))
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, c.Disconnect(context.Background())) })
-		clients, members = append(clients, c), append(members, bson.M{"_id": i, "host": host})
+		clients = append(clients, c)
+		members = append(members, bson.M{"_id": i, "host": host})
 	}
 	admin := func(i int, command ...bson.E) error {
 		return clients[i].Database("admin").RunCommand(t.Context(), bson.D(command)).Err()

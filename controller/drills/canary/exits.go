@@ -57,7 +57,8 @@ type exitGuard struct {
 
 // useRoute guards the logins of a route. It calls stop when they must end.
 func (r *run) useRoute(route *route, stop func(error)) {
-	g, open := newExitGuard(route, r.stage, stop), route.engine.open
+	g := newExitGuard(route, r.stage, stop)
+	open := route.engine.open
 	route.engine.open = func(ctx context.Context, l *login, dial dialFunc) (session, error) {
 		if err := g.check(); err != nil {
 			return nil, err
@@ -95,10 +96,12 @@ func (g *exitGuard) check() error {
 		if container == nil {
 			continue
 		}
+
 		status := kube.ContainerStatus(m.Pod, container.Name)
 		if status == nil {
 			continue
 		}
+
 		exits := status.RestartCount
 		if kube.Stopped(status) && kube.LastExit(status) != nil {
 			exits++
@@ -107,6 +110,7 @@ func (g *exitGuard) check() error {
 			// The first logins go through the Service, which can lead to any ready pod.
 			g.exited(m.Pod.Status.PodIP, g.stage() == beforeFault && len(g.logins) > 0 && g.served[m.Pod.UID])
 		}
+
 		g.reported[m.Pod.UID] = exits
 		g.served[m.Pod.UID] = g.served[m.Pod.UID] || kube.PodReady(m.Pod)
 	}
@@ -123,6 +127,7 @@ func (g *exitGuard) watch(dial dialFunc) dialFunc {
 			g.logins[hostOf(conn.RemoteAddr())] = time.Now()
 			g.accepting[conn.RemoteAddr().String()] = true
 		}
+
 		op, ok := errors.AsType[*net.OpError](err)
 		if ok && errors.Is(err, syscall.ECONNREFUSED) && g.accepting[op.Addr.String()] {
 			g.exited(hostOf(op.Addr), false)
@@ -135,19 +140,23 @@ func (g *exitGuard) watch(dial dialFunc) dialFunc {
 func (g *exitGuard) exited(ip string, indirectLogin bool) {
 	followsLogin := indirectLogin || time.Since(g.logins[ip]) < exitWindow
 	delete(g.logins, ip)
-	stage, pod := g.stage(), g.podAt(ip)
+	stage := g.stage()
+	pod := g.podAt(ip)
 	// After a fault, a Service also refuses connections while its endpoints change.
 	if !followsLogin || stage == duringFault || stage == afterFault && pod == "" || g.err != nil {
 		return
 	}
+
 	g.suspicious[ip]++
 	if stage == afterFault && g.suspicious[ip] < maxLaterExits {
 		return
 	}
+
 	server := "the server behind the Service"
 	if pod != "" {
 		server = "the server in pod " + pod
 	}
+
 	g.err = deniedf("%s exited right after the canary's login, so the canary has stopped and left its data in place: "+
 		"find the cause in the server's log before you run another experiment", server)
 	g.stop(g.err)

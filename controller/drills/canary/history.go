@@ -108,7 +108,10 @@ func (h *history) failed(pod string, now time.Duration, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s := h.instances[pod]
-	s.probed, s.err, s.writable, s.current = true, err, false, false
+	s.probed = true
+	s.err = err
+	s.writable = false
+	s.current = false
 
 	s.down = errors.Is(err, errNotServing) || errors.Is(err, syscall.ECONNREFUSED)
 	if s.down {
@@ -147,7 +150,11 @@ func (h *history) answered(pod, server string, took span, r probeResult, waterma
 	s := h.instances[pod]
 	h.multiPrimary = h.multiPrimary || r.multiPrimary
 	unbroken := s.writable == r.writable && took.end-s.answered < maxSilence
-	s.probed, s.err, s.answered, s.writable, s.down = true, nil, took.end, r.writable, false
+	s.probed = true
+	s.err = nil
+	s.answered = took.end
+	s.writable = r.writable
+	s.down = false
 	if r.replicaFor > 0 {
 		h.misses[pod] = slices.DeleteFunc(h.misses[pod], func(m miss) bool { return m.start > took.end-r.replicaFor })
 	}
@@ -182,7 +189,8 @@ func (h *history) answered(pod, server string, took span, r probeResult, waterma
 		// If the periods overlap, one instance accepted a write between two writes that the other
 		// accepted. That cannot happen in a clean failover.
 		if a, b := s.accepting, other.accepting; a.start < b.end && b.start < a.end {
-			from, to := max(a.start, b.start), min(a.end, b.end)
+			from := max(a.start, b.start)
+			to := min(a.end, b.end)
 			h.addSplit(span{min(from, to), max(from, to)}, pod, name)
 		}
 	}
@@ -223,10 +231,12 @@ func (h *history) overview(now time.Duration) overview {
 		if s.current && fresh {
 			o.current = append(o.current, pod)
 		}
+
 		if s.err != nil {
 			o.errs[pod] = s.err
 		}
 	}
+
 	slices.Sort(o.writable)
 	return o
 }

@@ -66,6 +66,7 @@ func (p *proxy) forward(front net.Conn) {
 		front.Close()
 		return
 	}
+
 	p.conns = append(p.conns, front, back)
 	ended := new(atomic.Bool)
 	p.ended = append(p.ended, ended)
@@ -134,7 +135,9 @@ func (p *proxy) lead(s *dbserver.Server) {
 	for _, conn := range p.conns {
 		conn.Close()
 	}
-	p.conns, p.backend, p.ended = nil, "", nil
+	p.conns = nil
+	p.backend = ""
+	p.ended = nil
 	if s != nil {
 		p.backend = hostPort(s.Address, int32(s.Port))
 	}

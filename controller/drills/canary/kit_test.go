@@ -65,7 +65,8 @@ func newDrill(t *testing.T, engine v1alpha1.Engine, instances, port, servicePort
 	}}
 	for i := range instances {
 		pod := fixture.Pod(i)
-		pod.Status.PodIP, pod.Status.PodIPs = podIP(i), []corev1.PodIP{{IP: podIP(i)}}
+		pod.Status.PodIP = podIP(i)
+		pod.Status.PodIPs = []corev1.PodIP{{IP: podIP(i)}}
 		d.pods = append(d.pods, pod)
 	}
 	return d
@@ -77,6 +78,7 @@ func (d *drill) create() {
 	for _, pod := range d.pods {
 		objects = append(objects, pod)
 	}
+
 	d.api = fixture.Client(objects...).Client.(client.WithWatch)
 	// The fake cannot watch from a resource version, so an informer's watch has to start before its list.
 	watches := map[string]chan watch.Interface{
@@ -106,7 +108,8 @@ func (d *drill) create() {
 				return nil, ctx.Err()
 			}
 		},
-		SubResourcePatch: func(ctx context.Context, c client.Client, _ string, o client.Object, p client.Patch, _ ...client.SubResourcePatchOption) error {
+		SubResourcePatch: func(ctx context.Context, c client.Client, _ string, o client.Object, p client.Patch,
+			_ ...client.SubResourcePatchOption) error {
 			if d.away.Load() {
 				d.rejected.Add(1)
 				return fmt.Errorf("connection refused")
@@ -158,14 +161,16 @@ func (d *drill) begin() {
 
 func (d *drill) startFault() {
 	d.setStatus(func(s *v1alpha1.ChaosExperimentStatus) {
-		s.Phase, s.StartedAt = v1alpha1.ExperimentActive, new(metav1.NowMicro())
+		s.Phase = v1alpha1.ExperimentActive
+		s.StartedAt = new(metav1.NowMicro())
 		s.Targets = []v1alpha1.ChaosTargetStatus{{Pod: "pg-0", Cluster: "orders", FaultUID: "fault", StartedAt: s.StartedAt}}
 	})
 }
 
 func (d *drill) endFault() {
 	d.setStatus(func(s *v1alpha1.ChaosExperimentStatus) {
-		s.Phase, s.EndedAt = v1alpha1.ExperimentRecovered, new(metav1.NowMicro())
+		s.Phase = v1alpha1.ExperimentRecovered
+		s.EndedAt = new(metav1.NowMicro())
 	})
 }
 

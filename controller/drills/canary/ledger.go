@@ -96,13 +96,16 @@ func (l *ledger) finish(number int64, server string, overhead time.Duration, err
 	a := &l.attempts[number-1]
 	a.done = l.now()
 	if err != nil {
-		a.outcome, l.lastErr = unanswered, err
+		a.outcome = unanswered
+		l.lastErr = err
 		if errors.Is(err, errRejected) {
 			a.outcome = rejected
 		}
 		return
 	}
-	a.outcome, a.overhead = acknowledged, overhead
+
+	a.outcome = acknowledged
+	a.overhead = overhead
 	l.steady = extend(l.steady, a.done, minStall+overhead)
 	l.serving[server] = extend(l.serving[server], a.done, maxLag)
 }
@@ -119,7 +122,8 @@ func extend(s span, now, gap time.Duration) span {
 func (l *ledger) connectFailed(started time.Duration, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.attempts, l.lastErr = append(l.attempts, attempt{sent: started, done: l.now(), outcome: rejected}), err
+	l.attempts = append(l.attempts, attempt{sent: started, done: l.now(), outcome: rejected})
+	l.lastErr = err
 }
 
 // loggedIn records the result of a test login.
@@ -130,6 +134,7 @@ func (l *ledger) loggedIn(started time.Duration, err error) {
 	if err != nil {
 		a.outcome = rejected
 	}
+
 	i := len(l.logins)
 	for i > 0 && l.logins[i-1].sent > started {
 		i--

@@ -35,6 +35,7 @@ func newLogin(e *v1alpha1.ChaosExperiment, policy *v1alpha1.DatabasePolicy, secr
 			return nil, fmt.Errorf("the Secret %q has no key %q: add it", secret.Name, key)
 		}
 	}
+
 	l := &login{
 		username: string(secret.Data["username"]), password: string(secret.Data["password"]),
 		sentinelPassword: string(secret.Data["sentinelPassword"]),

@@ -18,7 +18,8 @@ func testLogins(ctx context.Context, connect connectFunc, l *ledger) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	for ctx.Err() == nil {
-		started, next := l.now(), time.NewTimer(suspectAfter)
+		started := l.now()
+		next := time.NewTimer(suspectAfter)
 		var rest atomic.Int64
 		workers.Go(func() {
 			err := testLogin(ctx, connect, func() { next.Reset(suspectAfter) })

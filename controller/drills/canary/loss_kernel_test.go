@@ -14,7 +14,9 @@ import (
 )
 
 // failOverOnce runs one failover at a time, although the pairs make their tests parallel.
-func failOverOnce(t *testing.T, name string, lag time.Duration, start func(*testing.T) *pair) (canary *v1alpha1.LostCommits, witness int64) {
+func failOverOnce(
+	t *testing.T, name string, lag time.Duration, start func(*testing.T) *pair,
+) (canary *v1alpha1.LostCommits, witness int64) {
 	require.True(t, t.Run(fmt.Sprint(lag), func(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := start(t)
@@ -40,7 +42,8 @@ func TestLossInTwentyFailovers(t *testing.T) {
 	const rounds = 20
 	seen := 0
 	for i := range rounds {
-		e, lag := engines[i%len(engines)], time.Duration(5+45*i/(rounds-1))*time.Millisecond
+		e := engines[i%len(engines)]
+		lag := time.Duration(5+45*i/(rounds-1)) * time.Millisecond
 		canary, witness := failOverOnce(t, e.name, lag, e.start)
 		require.Equal(t, v1alpha1.ReplicationAsynchronous, canary.Replication)
 		if witness > 0 && canary.Count > 0 {

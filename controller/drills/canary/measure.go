@@ -105,10 +105,12 @@ func (r *run) measure(ctx context.Context) (*v1alpha1.CanaryStatus, error) {
 	stopObserver()
 	summarize(status, m.ledger, m.history, m.fault, present)
 	if lost := status.LostCommits; lost != nil {
-		lost.Replication, lost.Evidence = r.durability.mode, kube.Truncate(r.durability.evidence, 256)
+		lost.Replication = r.durability.mode
+		lost.Evidence = kube.Truncate(r.durability.evidence, 256)
 	}
 	if d := status.Downtime; d != nil && d.Ongoing && errors.Is(m.ledger.progress().lastErr, errStoppedReplica) {
-		status.Downtime, status.ConnectDowntime = nil, nil
+		status.Downtime = nil
+		status.ConnectDowntime = nil
 		addNote(status, "downtime is unknown, because applications may have written where the canary must not")
 	}
 	if n := r.route.replicaLogins.Load(); n > 0 {
@@ -125,6 +127,7 @@ func (r *run) checkAccess(ctx context.Context) error {
 				return err
 			}
 		}
+
 		var err error
 		r.durability, err = s.durability(ctx)
 		switch {
@@ -137,6 +140,7 @@ func (r *run) checkAccess(ctx context.Context) error {
 		if err := s.remove(ctx); err != nil {
 			return err
 		}
+
 		r.wrote = true
 		if err := s.write(ctx, 1); err != nil {
 			return err
@@ -162,6 +166,7 @@ func (m *measurement) poll(ctx context.Context, step func(*v1alpha1.ChaosExperim
 		case m.ledger.progress().attempts >= m.ledger.limit:
 			return fmt.Errorf("the canary reached its limit of %d writes: shorten the experiment or its wait", m.ledger.limit)
 		}
+
 		for _, member := range m.route.members() {
 			m.pods[member.Pod.Name] = true
 		}
@@ -195,10 +200,12 @@ func (m *measurement) countHealthy(o overview) (n int) {
 // awaitBaseline reports Writing once writes and logins succeed and every instance has been probed.
 func (m *measurement) awaitBaseline(ctx context.Context) error {
 	err := m.poll(ctx, func(e *v1alpha1.ChaosExperiment) (bool, error) {
-		o, progress := m.history.overview(m.ledger.now()), m.ledger.progress()
+		o := m.history.overview(m.ledger.now())
+		progress := m.ledger.progress()
 		m.healthy = max(m.healthy, m.countHealthy(o))
 		late := m.ledger.now() > m.timing.baseline+m.timing.setup
-		steady, rejected := m.steadyFor(0) >= m.timing.baseline, m.rejectedLogin(o)
+		steady := m.steadyFor(0) >= m.timing.baseline
+		rejected := m.rejectedLogin(o)
 		switch {
 		case lifecycle.Finished(e.Status.Phase):
 			return false, errNotStarted
@@ -226,6 +233,7 @@ func (m *measurement) awaitBaseline(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	// If the response to an earlier status update was lost, the stored phase is already Writing.
 	return m.report(ctx, &v1alpha1.CanaryStatus{Phase: v1alpha1.CanaryWriting}, func(e *v1alpha1.ChaosExperiment) bool {
 		return wantsCanary(e) || isWriting(e) && e.Status.Canary.Pod == m.pod
@@ -259,7 +267,9 @@ func (m *measurement) paceBurst(e *v1alpha1.ChaosExperiment, end time.Duration) 
 func (m *measurement) awaitFault(ctx context.Context) error {
 	// The timestamps in the status come from other machines' clocks, so clamp them to the period that
 	// the canary observed.
-	earliest, ready, started := m.ledger.progress().steady.start, m.ledger.now(), false
+	earliest := m.ledger.progress().steady.start
+	ready := m.ledger.now()
+	started := false
 	local := func(t time.Time) time.Duration { return min(max(t.Sub(m.ledger.start), earliest), m.ledger.now()) }
 	suspended := func(e *v1alpha1.ChaosExperiment) bool {
 		return e.Spec.Suspend && isWriting(e) && !lifecycle.Admitted(e) && !lifecycle.Finished(e.Status.Phase)
@@ -271,10 +281,12 @@ func (m *measurement) awaitFault(ctx context.Context) error {
 			m.burst.active.Store(m.ledger.now()-ready < m.timing.setup && wantsBurst(e))
 		} else {
 			if !started {
-				m.fault.start, started = local(e.Status.StartedAt.Time), true
+				m.fault.start = local(e.Status.StartedAt.Time)
+				started = true
 			}
 			m.paceBurst(e, 0)
 		}
+
 		switch {
 		case suspended(e) && m.report(ctx, nil, suspended) == nil:
 			return false, errWithdrawn
@@ -286,9 +298,11 @@ func (m *measurement) awaitFault(ctx context.Context) error {
 			return false, fmt.Errorf("the fault hit no instance of the database cluster behind Service %q: "+
 				"set spec.target.cluster", e.Spec.Canary.Service)
 		}
+
 		for _, t := range e.Status.Targets {
 			m.fault.targets = append(m.fault.targets, t.Pod)
 		}
+
 		m.fault.end = m.ledger.now()
 		if e.Status.EndedAt != nil {
 			m.fault.end = max(m.fault.start, local(e.Status.EndedAt.Time))
@@ -302,8 +316,10 @@ func (m *measurement) awaitRecovery(ctx context.Context, timeout time.Duration) 
 	from := m.ledger.now()
 	err = m.poll(ctx, func(e *v1alpha1.ChaosExperiment) (bool, error) {
 		m.paceBurst(e, from)
-		now, loginErr := m.ledger.now(), m.ledger.progress().loginErr
-		o, steady := m.history.overview(now), m.steadyFor(from)
+		now := m.ledger.now()
+		loginErr := m.ledger.progress().loginErr
+		o := m.history.overview(now)
+		steady := m.steadyFor(from)
 		switch healthy := m.countHealthy(o); {
 		case steady < min(m.timing.steady, timeout/2):
 			obstacle = "writes did not succeed steadily"

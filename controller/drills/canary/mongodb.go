@@ -116,6 +116,7 @@ func (s *mongoDB) durability(ctx context.Context) (durability, error) {
 	if s.greeting.Me == "" && s.greeting.Msg == "" {
 		return synchronousIf(false, "the server is in no replica set"), nil
 	}
+
 	var reply struct {
 		Concern struct {
 			W any `bson:"w"`
@@ -148,7 +149,8 @@ func (s *mongoDB) probe(ctx context.Context, key int64) (r probeResult, err erro
 		return r, mongoError(err)
 	}
 	h, err := s.hello(ctx)
-	r.latest, r.multiPrimary = last.Key.Number, h.Msg == "isdbgrid"
+	r.latest = last.Key.Number
+	r.multiPrimary = h.Msg == "isdbgrid"
 
 	r.writable = h.Writable && !r.multiPrimary
 	if r.writable {
@@ -197,6 +199,7 @@ func mongoError(err error) error {
 	if err != nil && strings.Contains(err.Error(), "(AuthenticationFailed)") {
 		return classified{err, errDenied}
 	}
+
 	// A write concern error is not a CommandError. Such a write may have been committed.
 	e, _ := errors.AsType[mongo.CommandError](err)
 	switch e.Code {

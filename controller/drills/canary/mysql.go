@@ -45,9 +45,13 @@ func openMySQL(ctx context.Context, l *login, dial dialFunc) (session, error) {
 
 func connectMySQL(ctx context.Context, l *login, dial dialFunc) (*mySQL, error) {
 	config := mysql.NewConfig()
-	config.User, config.Passwd, config.DBName, config.TLS = l.username, l.password, l.database, l.tls
+	config.User = l.username
+	config.Passwd = l.password
+	config.DBName = l.database
+	config.TLS = l.tls
 	config.AllowFallbackToPlaintext = l.tlsOptional
-	config.InterpolateParams, config.Logger = true, &mysql.NopLogger{}
+	config.InterpolateParams = true
+	config.Logger = &mysql.NopLogger{}
 	config.Params = map[string]string{"autocommit": "1"}
 	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }
 	connector, err := mysql.NewConnector(config)
@@ -85,10 +89,13 @@ func (s *mySQL) query(ctx context.Context, statement string, each func(names []s
 	if err != nil {
 		return err
 	}
-	row, targets := make([]sql.RawBytes, len(names)), make([]any, len(names))
+
+	row := make([]sql.RawBytes, len(names))
+	targets := make([]any, len(names))
 	for i := range row {
 		targets[i] = &row[i]
 	}
+
 	for rows.Next() {
 		if err := rows.Scan(targets...); err != nil {
 			return err
@@ -120,6 +127,7 @@ func (s *mySQL) checkLogin(ctx context.Context) error {
 	if s.atLogin.multiPrimary() {
 		return nil
 	}
+
 	privilege := ""
 	err := s.query(ctx, "SHOW GRANTS", func(_ []string, row []sql.RawBytes) {
 		if match := bypassesReadOnly.FindSubmatch(row[0]); match != nil {
@@ -165,6 +173,7 @@ func (s *mySQL) removeIf(ctx context.Context, checkPrimary func(context.Context)
 		if err := checkPrimary(ctx); err != nil {
 			return err
 		}
+
 		// DELETE with LIMIT would be unsafe for a binary log in statement format.
 		err = s.exec(ctx, "DELETE FROM "+table+" WHERE experiment = ? AND number < ?", s.experiment, first.V+batch)
 		if err != nil {
@@ -190,6 +199,7 @@ func mysqlError(err error) error {
 	if !ok {
 		return err
 	}
+
 	switch e.Number {
 	case 1044, 1045, 1049, 1130, 1142, 1143, 1227, 1698, 1862, 3118, 3159, 4151: // login, database, privileges, TLS required
 		return classified{err, errDenied}

@@ -47,6 +47,7 @@ func (s *mySQL) checkRole(ctx context.Context, settings mysqlSettings) error {
 			return cmp.Or(err, errReplica)
 		}
 	}
+
 	switch configured, running, err := s.replication(ctx); {
 	case err != nil:
 		return err
@@ -94,6 +95,7 @@ func (s *mySQL) replication(ctx context.Context) (configured, running bool, err 
 	if s.mariaDB {
 		statement = "SHOW ALL SLAVES STATUS"
 	}
+
 	if err = s.query(ctx, statement, each); isMySQLError(err, mysqlSyntax) {
 		err = s.query(ctx, "SHOW SLAVE STATUS", each) // before MySQL 8.0.22
 	}
@@ -123,6 +125,7 @@ func (s *mySQL) durability(ctx context.Context) (durability, error) {
 		_, online, err := s.group(ctx)
 		return synchronousIf(online > 1, "online members of the replication group: %d", online), err
 	}
+
 	on, replicas, err := s.semisynchronous(ctx, s.atLogin)
 	if !on {
 		return synchronousIf(false, "semisynchronous replication is off"), err

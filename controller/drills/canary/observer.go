@@ -40,6 +40,7 @@ func (o *observer) run(ctx context.Context) {
 	if o.route.sentinelMaster != "" {
 		defer background(ctx, o.followSentinel)()
 	}
+
 	probers := map[string]prober{}
 	previous := map[string]inventory.Member{}
 	stopped := map[types.UID]bool{}
@@ -49,11 +50,13 @@ func (o *observer) run(ctx context.Context) {
 			if before, ok := previous[m.Pod.Name]; ok {
 				o.recordChange(before, m)
 			}
+
 			previous[m.Pod.Name] = m
 			// The server of a deleted pod does not start again. Its address can stop answering long before the pod is gone.
 			if m.Pod.DeletionTimestamp != nil && o.history.isDown(m.Pod.Name) {
 				stopped[m.Pod.UID] = true
 			}
+
 			switch address := o.route.directAddress(m.Pod); {
 			case m.Pod.Status.Phase != corev1.PodRunning, stopped[m.Pod.UID]:
 			case address == "", len(addresses) == maxInstances:
@@ -62,6 +65,7 @@ func (o *observer) run(ctx context.Context) {
 				addresses[m.Pod.Name] = address
 			}
 		}
+
 		for pod, p := range probers {
 			if addresses[pod] != p.address {
 				p.stop()
@@ -69,6 +73,7 @@ func (o *observer) run(ctx context.Context) {
 				delete(probers, pod)
 			}
 		}
+
 		for pod, address := range addresses {
 			if _, ok := probers[pod]; !ok {
 				o.history.add(pod, o.ledger.now())
@@ -77,6 +82,7 @@ func (o *observer) run(ctx context.Context) {
 		}
 		sleep.For(ctx, interval)
 	}
+
 	for _, p := range probers {
 		p.stop()
 	}
@@ -102,7 +108,8 @@ func (o *observer) recordChange(before, after inventory.Member) {
 	e := event{kind: markedDown, at: o.ledger.now(), pod: after.Pod.Name}
 	switch {
 	case before.Role != v1alpha1.Primary && after.Role == v1alpha1.Primary:
-		e.kind, e.detail = markedPrimary, "the pod was labeled as the primary"
+		e.kind = markedPrimary
+		e.detail = "the pod was labeled as the primary"
 	case before.Pod.UID != after.Pod.UID:
 		return
 	case before.Role == v1alpha1.Primary && after.Role != v1alpha1.Primary:
@@ -150,7 +157,8 @@ func (o *observer) probeSession(ctx context.Context, pod, address string) error 
 	}
 	defer s.close()
 	for ctx.Err() == nil {
-		watermark, sent := o.ledger.watermark(), o.ledger.now()
+		watermark := o.ledger.watermark()
+		sent := o.ledger.now()
 		// Let a running probe finish on shutdown. Otherwise it could commit after the canary has removed
 		// its data.
 		probe, cancel := lingering(ctx, time.Second)
@@ -161,6 +169,7 @@ func (o *observer) probeSession(ctx context.Context, pod, address string) error 
 		if err != nil {
 			return err
 		}
+
 		o.history.answered(pod, s.server(), span{sent, o.ledger.now()}, result, watermark)
 		sleep.For(ctx, probeInterval)
 	}

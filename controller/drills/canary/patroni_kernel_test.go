@@ -65,9 +65,12 @@ func daemon(t *testing.T, name string, args ...string) {
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	require.NoError(t, err)
 	defer log.Close()
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr.Pdeathsig = log, log, syscall.SIGTERM
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.SysProcAttr.Pdeathsig = syscall.SIGTERM
 	// Patroni stops PostgreSQL only on SIGTERM.
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, patience
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	cmd.WaitDelay = patience
 	require.NoError(t, cmd.Start())
 	t.Cleanup(func() {
 		stop()
@@ -89,7 +92,9 @@ func postgresDir(t *testing.T) string {
 func patroniPair(t *testing.T, synchronous bool) (p *pair, crash func()) {
 	t.Parallel()
 	address := func() string { return hostPort("127.0.0.1", int32(dbserver.Port(t))) }
-	etcd, port, api := address(), int(dbserver.Port(t)), int32(dbserver.Port(t))
+	etcd := address()
+	port := int(dbserver.Port(t))
+	api := int32(dbserver.Port(t))
 	daemon(t, "etcd", "--data-dir", postgresDir(t), "--listen-peer-urls", "http://"+address(),
 		"--listen-client-urls", "http://"+etcd, "--advertise-client-urls", "http://"+etcd)
 	await := func(i int, role string) {
@@ -100,7 +105,8 @@ func patroniPair(t *testing.T, synchronous bool) (p *pair, crash func()) {
 	}
 	start := func(i int, role string) (*dbserver.Server, *proxy) {
 		s := &dbserver.Server{Options: dbserver.Options{Dir: postgresDir(t), Address: podIP(i), Port: port}}
-		link, config := newProxy(t, s), filepath.Join(s.Dir, "patroni.yaml")
+		link := newProxy(t, s)
+		config := filepath.Join(s.Dir, "patroni.yaml")
 		writeCertificate(t, s.Dir)
 		text := fmt.Appendf(nil, patroniConfig, i, s.Address, api, etcd, synchronous, port, link.port, s.Dir)
 		require.NoError(t, os.WriteFile(config, text, 0o644))

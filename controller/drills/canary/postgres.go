@@ -26,11 +26,17 @@ func openPostgres(ctx context.Context, l *login, dial dialFunc) (session, error)
 	if err != nil {
 		return nil, err
 	}
-	config.Host, config.User, config.Password, config.Database = "server", l.username, l.password, l.database
-	config.TLSConfig, config.Fallbacks = l.tls, nil
+
+	config.Host = "server"
+	config.User = l.username
+	config.Password = l.password
+	config.Database = l.database
+	config.TLSConfig = l.tls
+	config.Fallbacks = nil
 	if l.tlsOptional {
 		config.RequireAuth = "!password"
 	}
+
 	config.MaxProtocolMessageBodyLen = 1 << 20
 	config.RuntimeParams = map[string]string{"application_name": "mooring-canary"}
 	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
@@ -46,8 +52,12 @@ func openPostgres(ctx context.Context, l *login, dial dialFunc) (session, error)
 		}
 		return nil, postgresError(err)
 	}
+
 	s := &postgres{conn: conn, experiment: l.experiment}
-	err = s.query(ctx, func(row [][]byte) { s.id, s.standby = string(row[0]), string(row[1]) == "t" },
+	err = s.query(ctx, func(row [][]byte) {
+		s.id = string(row[0])
+		s.standby = string(row[1]) == "t"
+	},
 		"SELECT pg_postmaster_start_time(), pg_is_in_recovery()")
 	if err != nil {
 		s.close()
@@ -81,7 +91,8 @@ func (s *postgres) checkPrimary(context.Context) error {
 
 func (s *postgres) durability(ctx context.Context) (d durability, err error) {
 	err = s.query(ctx, func(row [][]byte) {
-		level, standbys := string(row[0]), string(row[1])
+		level := string(row[0])
+		standbys := string(row[1])
 		d = synchronousIf(standbys != "" && level != "off" && level != "local",
 			"synchronous_commit = %s, synchronous_standby_names = '%s'", level, standbys)
 	}, "SELECT current_setting('synchronous_commit'), current_setting('synchronous_standby_names')")
@@ -114,6 +125,7 @@ func (s *postgres) probe(ctx context.Context, key int64) (r probeResult, err err
 	if err != nil || !r.writable {
 		return r, err
 	}
+
 	return r, s.query(ctx, nil, "INSERT INTO "+table+" AS t (experiment, number) VALUES ($1, $2) "+
 		"ON CONFLICT (experiment, number) DO UPDATE SET probes = t.probes + 1", s.experiment, strconv.FormatInt(key, 10))
 }

@@ -45,10 +45,12 @@ func postgresPair(t *testing.T, instances int) *pair {
 	rules := "host all mooring_canary all scram-sha-256\nhost all all all trust\nhost replication all all trust\n"
 	require.NoError(t, os.WriteFile(filepath.Join(p.primary.Dir, "pg_hba.conf"), []byte(rules), 0o644))
 	psql(t, p.primary, "postgres", "SELECT pg_reload_conf();\n"+setupScript(t, "postgresql.sql"))
-	p.front, p.link = newProxy(t, p.primary), newProxy(t, p.primary)
+	p.front = newProxy(t, p.primary)
+	p.link = newProxy(t, p.primary)
 	if instances > 1 {
 		p.replica = postgresReplica(t, 1, port, p.link)
 	}
+
 	p.drill = newDrill(t, "postgresql", instances, port, p.front.port)
 	p.rows = postgresRows(t)
 	p.promote = func() { query(t, p.replica, "SELECT pg_promote()") }
@@ -206,7 +208,8 @@ func TestPostgresOverTLS(t *testing.T) {
 	p := postgresPair(t, 1)
 	certificate := writeCertificate(t, p.primary.Dir)
 	psql(t, p.primary, "postgres", "ALTER SYSTEM SET ssl = on; SELECT pg_reload_conf();")
-	p.secret.Data["ca.crt"], p.experiment.Spec.Canary.TLS = certificate, v1alpha1.ProbeTLSVerifyCA
+	p.secret.Data["ca.crt"] = certificate
+	p.experiment.Spec.Canary.TLS = v1alpha1.ProbeTLSVerifyCA
 	p.begin()
 	require.Equal(t, "t", query(t, p.primary, "SELECT bool_and(ssl) FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) "+
 		"WHERE usename = 'mooring_canary'"))

@@ -25,11 +25,13 @@ func (m *measurement) readBack(ctx context.Context) ([]bool, error) {
 		case len(writable) == 0 && !o.multiPrimary:
 			return errors.New("no instance accepts a direct write, so the primary is unknown")
 		}
+
 		return m.route.use(ctx, func(s session) error {
 			fence++
 			if err := s.write(ctx, fence); err != nil {
 				return fmt.Errorf("find the primary by a write: %w", err)
 			}
+
 			for _, member := range m.route.members() {
 				if slices.Contains(writable, member.Pod.Name) {
 					direct, err := m.route.connectDirectly(ctx, m.route.directAddress(member.Pod))
@@ -40,6 +42,7 @@ func (m *measurement) readBack(ctx context.Context) ([]bool, error) {
 					s = direct
 				}
 			}
+
 			present := make([]bool, fence+1)
 			err := s.read(ctx, func(number int64) {
 				if number > 0 && number <= fence {
@@ -49,9 +52,11 @@ func (m *measurement) readBack(ctx context.Context) ([]bool, error) {
 			if err != nil {
 				return fmt.Errorf("read the writes back: %w", err)
 			}
+
 			if !present[fence] {
 				return errors.New("the Service does not lead to the instance that is the primary")
 			}
+
 			result = present
 			return nil
 		})

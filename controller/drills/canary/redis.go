@@ -42,6 +42,7 @@ func openRedis(ctx context.Context, l *login, dial dialFunc) (session, error) {
 	if err == nil && s.inCluster {
 		_, err = s.do(ctx, "READONLY") // otherwise a replica redirects reads
 	}
+
 	if err != nil {
 		s.close()
 		return nil, err

@@ -26,6 +26,7 @@ func (r *route) chooseHashTag(ctx context.Context) error {
 		if enabled, err := s.info(ctx, "cluster", "cluster_enabled"); enabled != "1" {
 			return err
 		}
+
 		for n := range maxHashTags {
 			tag := fmt.Sprintf("{%d}", n)
 			switch _, err := s.do(ctx, "STRLEN", s.key+tag); {
@@ -46,7 +47,8 @@ func (r *route) openPrimary(ctx context.Context, notify func(loginEvent)) (sessi
 	defer cancel()
 	notify(serverAccepted) // this paces the logins
 	copies := r.members()
-	sessions, errs := make([]session, len(copies)), make([]error, len(copies))
+	sessions := make([]session, len(copies))
+	errs := make([]error, len(copies))
 	kube.Parallelize(len(copies), func(i int) {
 		sessions[i], errs[i] = r.awaitPromotion(ctx, r.directAddress(copies[i].Pod))
 		if errs[i] == nil {
@@ -60,6 +62,7 @@ func (r *route) openPrimary(ctx context.Context, notify func(loginEvent)) (sessi
 		}
 		return nil, classified{fmt.Errorf("no pod of the shard responds as its primary: %v", cmp.Or(errs...)), errNotServing}
 	}
+
 	for _, s := range sessions[first+1:] {
 		if s != nil {
 			s.close()
@@ -74,6 +77,7 @@ func (r *route) awaitPromotion(ctx context.Context, address string) (session, er
 	if err != nil {
 		return nil, err
 	}
+
 	for end := time.Now().Add(promotionWait); ; {
 		err := s.checkPrimary(ctx)
 		if err == nil {

@@ -30,7 +30,8 @@ func redisPair(t *testing.T) *pair {
 		return s
 	}
 	p := &pair{primary: start(0), replica: start(1)}
-	p.front, p.link = newProxy(t, p.primary), newProxy(t, p.primary)
+	p.front = newProxy(t, p.primary)
+	p.link = newProxy(t, p.primary)
 	p.drill = newDrill(t, "redis", 2, port, p.front.port)
 	p.secret.Data["password"] = []byte("own-secret")
 	p.rows = func(s *dbserver.Server) []string {
@@ -99,7 +100,8 @@ func TestRedisRejectsOnlyNewClients(t *testing.T) {
 func TestRedisFailoverBySentinel(t *testing.T) {
 	p := redisPair(t)
 	p.replicateRedis(p.primary.Address, p.primary.Port)
-	port, config := strconv.Itoa(int(dbserver.Port(t))), filepath.Join(t.TempDir(), "sentinel.conf")
+	port := strconv.Itoa(int(dbserver.Port(t)))
+	config := filepath.Join(t.TempDir(), "sentinel.conf")
 	// A Sentinel abandons a failover if the replica is slow. By default, it tries again only after six minutes.
 	require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, "bind 127.0.0.1\nport %s\nrequirepass word\n"+
 		"sentinel monitor orders %s %d 1\nsentinel down-after-milliseconds orders 2000\n"+

@@ -32,7 +32,9 @@ func clusterOf(m inventory.Member) clusterID { return clusterID{m.Cluster, m.Ope
 // watches the database's pods until ctx ends.
 func (c *canary) resolve(ctx context.Context, e *v1alpha1.ChaosExperiment) (*route, error) {
 	spec := e.Spec.Canary
-	policy, secret, service := &v1alpha1.DatabasePolicy{}, &corev1.Secret{}, &corev1.Service{}
+	policy := &v1alpha1.DatabasePolicy{}
+	secret := &corev1.Secret{}
+	service := &corev1.Service{}
 	if err := c.get(ctx, "DatabasePolicy", e.Namespace, e.Spec.Target.Policy, policy); err != nil {
 		return nil, err
 	}
@@ -116,6 +118,7 @@ func (r *route) authorize(secret *corev1.Secret, service *corev1.Service, policy
 	case r.listed, r.selectsInstances, r.sentinelMaster != "":
 		return nil
 	}
+
 	return fmt.Errorf("the Service %q selects pods that policy %q does not match; if they are a proxy for the "+
 		"database, add the annotation %s=%s to Secret %q",
 		service.Name, policy.Name, servicesAnnotation, service.Name, secret.Name)
@@ -141,6 +144,7 @@ func (c *canary) watchMembers(ctx context.Context, policy *v1alpha1.DatabasePoli
 	if err != nil {
 		return nil, fmt.Errorf("read the selector of policy %q: %w", policy.Name, err)
 	}
+
 	scope := client.ListOptions{Namespace: policy.Namespace, LabelSelector: selector}
 	store, informer := cache.NewInformerWithOptions(cache.InformerOptions{
 		ListerWatcher: listWatch(c.client, &corev1.PodList{}, scope),
@@ -152,6 +156,7 @@ func (c *canary) watchMembers(ctx context.Context, policy *v1alpha1.DatabasePoli
 	if !cache.WaitForCacheSync(wait.Done(), informer.HasSynced) {
 		return nil, fmt.Errorf("list the pods of policy %q: no answer from the API server; see the canary's log", policy.Name)
 	}
+
 	return func() (all []inventory.Member) {
 		for _, o := range store.List() {
 			if pod := o.(*corev1.Pod); inventory.Matches(policy, pod) {
@@ -175,10 +180,12 @@ func chooseCluster(e *v1alpha1.ChaosExperiment, all []inventory.Member, selected
 	if name := e.Spec.Target.Cluster; name != "" {
 		candidates = slices.DeleteFunc(candidates, func(m inventory.Member) bool { return m.Cluster != name })
 	}
+
 	if len(candidates) == 0 {
 		return clusterID{}, fmt.Errorf("the Service %q does not lead to the targeted database cluster: "+
 			"check spec.canary.service and spec.target", e.Spec.Canary.Service)
 	}
+
 	cluster := clusterOf(candidates[0])
 	if slices.ContainsFunc(candidates, func(m inventory.Member) bool { return clusterOf(m) != cluster }) {
 		return cluster, errors.New("the Service can lead to several database clusters, and the canary measures one: " +

@@ -34,12 +34,14 @@ func summarize(status *v1alpha1.CanaryStatus, l *ledger, h *history, fault injec
 			addNote(status, "connect downtime is unknown, because no test login succeeded before the fault")
 		}
 	}
+
 	l.countWrites(status, from, present)
 	if status.LostCommits != nil {
 		// Rounded up, so that it never reads as zero.
 		gap := l.blindSpot(fault.span, outages).Truncate(time.Millisecond) + time.Millisecond
 		status.LostCommits.BlindSpot = &metav1.Duration{Duration: gap}
 	}
+
 	status.Latency = l.latency(from, fault.span)
 	if !h.multiPrimary {
 		status.SplitBrain = h.splitBrain(l, fault)
@@ -55,7 +57,8 @@ func summarize(status *v1alpha1.CanaryStatus, l *ledger, h *history, fault injec
 // cause, such as another experiment's failover, so everything before that time is ignored.
 func since(outages []outage, fault time.Duration) (later []outage, from time.Duration) {
 	for len(outages) > 0 && outages[0].end <= fault {
-		from, outages = outages[0].end, outages[1:]
+		from = outages[0].end
+		outages = outages[1:]
 	}
 	return outages, from
 }
@@ -74,6 +77,7 @@ func (l *ledger) downtime(outages []outage) *v1alpha1.WriteDowntime {
 		d.Total.Duration += o.length() - o.paused
 		d.Ongoing = o.ongoing
 	}
+
 	d.Total.Duration = d.Total.Round(time.Millisecond)
 	longest := slices.SortedStableFunc(slices.Values(outages), longestFirst)[:min(len(outages), maxPeriods)]
 	slices.SortFunc(longest, func(a, b outage) int { return cmp.Compare(a.start, b.start) })
@@ -155,17 +159,20 @@ func (h *history) splitBrain(l *ledger, fault injection) *v1alpha1.SplitBrain {
 	if !slices.ContainsFunc(h.events, func(e event) bool { return e.kind == becameWritable }) {
 		return nil
 	}
+
 	result := &v1alpha1.SplitBrain{}
 	for _, s := range h.splits {
 		if s.end > fault.start {
 			result.Periods = append(result.Periods, v1alpha1.SplitBrainPeriod{Period: l.period(s.span), Pods: s.pods})
 		}
 	}
+
 	for pod, misses := range h.misses {
 		if slices.ContainsFunc(misses, func(m miss) bool { return fault.couldHide(pod, m) }) {
 			result.Unobserved = append(result.Unobserved, pod)
 		}
 	}
+
 	slices.Sort(result.Unobserved)
 	result.Unobserved = result.Unobserved[:min(len(result.Unobserved), maxInstances)]
 	return result
@@ -183,6 +190,7 @@ func (f injection) couldHide(pod string, m miss) bool {
 		// The server is down, unless the fault itself refused the connections.
 		return m.start < f.end && (f.kind == "node-isolate" || targeted && strings.HasPrefix(f.kind, "net-"))
 	}
+
 	frozen := targeted && f.kind == "freeze" && m.start > f.start && m.end < f.end+maxSilence
 	return !frozen
 }

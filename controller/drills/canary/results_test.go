@@ -18,7 +18,8 @@ func script(periods []span, outcomes ...outcome) *ledger {
 	l := newLedger()
 	for i, p := range periods {
 		for at := p.start; at < p.end; at += interval {
-			l.attempts, l.lastTick = append(l.attempts, attempt{sent: at, done: at + time.Millisecond, outcome: outcomes[i]}), at+interval
+			l.attempts = append(l.attempts, attempt{sent: at, done: at + time.Millisecond, outcome: outcomes[i]})
+			l.lastTick = at + interval
 		}
 	}
 	return l
@@ -66,6 +67,7 @@ func TestOnlyAcknowledgedCommitsOfThisFaultCountAsLost(t *testing.T) {
 	for _, number := range []int{20, 98, 99, 100, 102} { // 20 was lost in an earlier outage
 		present[number] = false
 	}
+
 	status := results(l, present)
 	require.EqualValues(t, 3, status.LostCommits.Count)
 	require.Equal(t, 2*interval, status.LostCommits.Window.End.Sub(status.LostCommits.Window.Start.Time))
@@ -142,11 +144,23 @@ func TestAnInstanceIsUnobservedUnlessItCannotHaveAcceptedWrites(t *testing.T) {
 		"silent after the freeze":        {kind: "freeze", target: "pg-1", back: 28 * second, unobserved: true},
 		"silent while another is frozen": {kind: "freeze", target: "pg-2", back: 20 * second, unobserved: true},
 		"killed":                         {kind: "process-kill", target: "pg-1", err: syscall.ECONNREFUSED, back: 28 * second},
-		"refused by the fault":           {kind: "net-refuse", target: "pg-1", err: syscall.ECONNREFUSED, back: 20 * second, unobserved: true},
-		"down during another's fault":    {kind: "net-refuse", target: "pg-2", err: syscall.ECONNREFUSED, back: 20 * second},
-		"blocked by a network policy":    {kind: "pod-kill", err: syscall.ECONNREFUSED, back: time.Hour, blocked: []string{"pg-1"}, unobserved: true},
-		"starting":                       {kind: "pod-kill", target: "pg-1", err: errNotServing, back: 28 * second},
-		"rejects the login":              {kind: "pod-kill", target: "pg-1", err: errDenied, back: 20 * second, unobserved: true},
+		"refused by the fault": {
+			kind:       "net-refuse",
+			target:     "pg-1",
+			err:        syscall.ECONNREFUSED,
+			back:       20 * second,
+			unobserved: true,
+		},
+		"down during another's fault": {kind: "net-refuse", target: "pg-2", err: syscall.ECONNREFUSED, back: 20 * second},
+		"blocked by a network policy": {
+			kind:       "pod-kill",
+			err:        syscall.ECONNREFUSED,
+			back:       time.Hour,
+			blocked:    []string{"pg-1"},
+			unobserved: true,
+		},
+		"starting":          {kind: "pod-kill", target: "pg-1", err: errNotServing, back: 28 * second},
+		"rejects the login": {kind: "pod-kill", target: "pg-1", err: errDenied, back: 20 * second, unobserved: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHistory()
@@ -161,6 +175,7 @@ func TestAnInstanceIsUnobservedUnlessItCannotHaveAcceptedWrites(t *testing.T) {
 				}
 				h.answered("pg-0", "a", span{at, at}, probeResult{writable: true}, 0)
 			}
+
 			got := h.splitBrain(newLedger(), injection{span{10 * second, 20 * second}, []string{c.target}, c.kind, c.blocked})
 			require.Equal(t, c.unobserved, slices.Equal(got.Unobserved, []string{"pg-1"}))
 		})

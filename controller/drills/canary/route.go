@@ -112,6 +112,7 @@ func (r *route) resolve(ctx context.Context, address string, forLogin bool) (str
 	if err != nil {
 		return "", err
 	}
+
 	ips := []string{host}
 	if net.ParseIP(host) == nil {
 		ips, err = r.lookup(ctx, host)
@@ -126,6 +127,7 @@ func (r *route) resolve(ctx context.Context, address string, forLogin bool) (str
 		}
 		ips = slices.DeleteFunc(ips, func(ip string) bool { return !slices.Contains(known, ip) })
 	}
+
 	if len(ips) == 0 {
 		return "", fmt.Errorf("%q is not a pod of the database cluster; to allow it, list the Service in the "+
 			"Secret's annotation %s", host, servicesAnnotation)

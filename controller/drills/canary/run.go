@@ -96,6 +96,7 @@ func (r *run) abandon(ctx context.Context) {
 	if r.report(ctx, status, isWriting) != nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
 	defer cancel()
 	// Retry, because the Service selects no pod during a failover.
@@ -107,6 +108,7 @@ func (r *run) abandon(ctx context.Context) {
 			r.wrote = true
 			r.removeDataOrLog(ctx)
 		}
+
 		stop()
 		if err == nil {
 			return

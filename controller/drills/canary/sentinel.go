@@ -22,6 +22,7 @@ func (r *route) openSentinel(ctx context.Context, first func(*redisSession) erro
 			return nil, err
 		}
 	}
+
 	s, err := withPreferredTLS(ctx, r, address, dialer(address, ignoreLoginEvents), dialRedis)
 	if err != nil {
 		return nil, err
@@ -39,6 +40,7 @@ func (r *route) openSentinel(ctx context.Context, first func(*redisSession) erro
 			err = first(s)
 		}
 	}
+
 	if err != nil {
 		s.close()
 		return nil, fmt.Errorf("query the Sentinel: %w", err)

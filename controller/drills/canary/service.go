@@ -102,7 +102,8 @@ func (c *canary) endpoints(ctx context.Context, service *corev1.Service, portNam
 		for _, p := range slice.Ports {
 			if p.Port != nil && *cmp.Or(p.Name, new("")) == portName {
 				for _, e := range slice.Endpoints {
-					ips, port = append(ips, e.Addresses...), *p.Port
+					ips = append(ips, e.Addresses...)
+					port = *p.Port
 				}
 			}
 		}
@@ -128,7 +129,8 @@ func (c *canary) endpoints(ctx context.Context, service *corev1.Service, portNam
 	for _, s := range legacy.Subsets {
 		if i := slices.IndexFunc(s.Ports, func(p corev1.EndpointPort) bool { return p.Name == portName }); i >= 0 {
 			for _, a := range slices.Concat(s.Addresses, s.NotReadyAddresses) {
-				ips, port = append(ips, a.IP), s.Ports[i].Port
+				ips = append(ips, a.IP)
+				port = s.Ports[i].Port
 			}
 		}
 	}

@@ -24,25 +24,29 @@ func (c *canary) routeToShard(
 	ctx context.Context, r *route, e *v1alpha1.ChaosExperiment, policy *v1alpha1.DatabasePolicy,
 	all func() []inventory.Member, selected []corev1.Pod,
 ) error {
-	shard, service := e.Status.CanaryShard, e.Spec.Canary.Service
+	shard := e.Status.CanaryShard
+	service := e.Spec.Canary.Service
 	r.members = func() []inventory.Member {
 		return slices.DeleteFunc(all(), func(m inventory.Member) bool {
 			// During a failover, two labeled primaries make the shard of a whole cluster unknown.
 			return cmp.Or(m.Shard, m.Cluster) != shard || !inventory.InTarget(m, e.Spec.Target.Cluster, "", nil)
 		})
 	}
-	copies, inside := r.members(), 0
+	copies := r.members()
+	inside := 0
 	for _, m := range copies {
 		if slices.ContainsFunc(selected, func(pod corev1.Pod) bool { return pod.Name == m.Pod.Name }) {
 			inside++
 		}
 	}
+
 	direct := r.selectsInstances && r.sentinelMaster == ""
 	switch {
 	case len(copies) == 0:
 		return fmt.Errorf("the status of policy %q has no pod in shard %q yet: run the experiment again", policy.Name, shard)
 	case !direct:
-		r.indirectShard, r.reportedPorts = shard, map[string]int32{}
+		r.indirectShard = shard
+		r.reportedPorts = map[string]int32{}
 		for _, in := range policy.Status.Instances {
 			r.reportedPorts[in.Pod] = in.Port
 		}
@@ -66,6 +70,7 @@ func (r *route) checkShard(ctx context.Context) error {
 	if r.indirectShard == "" {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var arrived atomic.Bool
@@ -86,10 +91,12 @@ func (r *route) checkShard(ctx context.Context) error {
 	if arrived.Load() || r.wholeCluster && !slices.Contains(errs, nil) {
 		return nil
 	}
+
 	if err := cmp.Or(errs...); err != nil {
 		return fmt.Errorf("%w, or it cannot read them on the pods of shard %q: %w; allow it to log in there",
 			errOtherShard, r.indirectShard, err)
 	}
+
 	return deniedf("%w: set spec.canary.database to a database that shard %q stores, or use that shard's Service",
 		errOtherShard, r.indirectShard)
 }

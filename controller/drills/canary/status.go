@@ -32,8 +32,10 @@ func unfinished(e *v1alpha1.ChaosExperiment) bool { return e.Status.Canary == ni
 func (r *run) report(ctx context.Context, status *v1alpha1.CanaryStatus, when func(*v1alpha1.ChaosExperiment) bool) error {
 	if status != nil {
 		r.announced.CompareAndSwap(false, status.Phase == v1alpha1.CanaryWriting)
-		status.Pod, status.Message = r.pod, kube.Truncate(status.Message, 2048)
+		status.Pod = r.pod
+		status.Message = kube.Truncate(status.Message, 2048)
 	}
+
 	for delay := interval; ; delay = min(2*delay, 5*time.Second) {
 		err := r.patchStatus(ctx, status, when)
 		switch {
@@ -47,6 +49,7 @@ func (r *run) report(ctx context.Context, status *v1alpha1.CanaryStatus, when fu
 		case !apierrors.IsConflict(err):
 			r.log.Warn("cannot write the canary status; retrying", "error", err)
 		}
+
 		if !sleep.For(ctx, delay) {
 			return ctx.Err()
 		}
@@ -63,6 +66,7 @@ func (r *run) patchStatus(ctx context.Context, status *v1alpha1.CanaryStatus, wh
 	if live.UID != r.experiment.UID || !when(live) {
 		return errSuperseded
 	}
+
 	patch, err := json.Marshal(map[string]any{
 		"metadata": map[string]any{"resourceVersion": live.ResourceVersion},
 		"status":   map[string]any{"canary": status},

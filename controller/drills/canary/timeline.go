@@ -50,7 +50,8 @@ func timeline(l *ledger, h *history, fault injection, outages []outage) (steps [
 	if promoted {
 		evidence := "the instance accepted a direct write"
 		if served := l.serving[promotion.detail].start; served > fault.start && served < promotion.at {
-			promotion.at, evidence = served, "the instance accepted a write through the Service"
+			promotion.at = served
+			evidence = "the instance accepted a write through the Service"
 		}
 		add(v1alpha1.StepPromotion, promotion.at, promotion.pod, evidence)
 		lostAt = promotion.at

@@ -19,7 +19,9 @@ func (listThenWatch) IsWatchListSemanticsUnSupported() bool { return true }
 func listWatch(c client.WithWatch, empty client.ObjectList, scope client.ListOptions) cache.ListerWatcher {
 	with := func(o metav1.ListOptions) *client.ListOptions {
 		options := scope
-		options.Raw, options.Limit, options.Continue = &o, o.Limit, o.Continue
+		options.Raw = &o
+		options.Limit = o.Limit
+		options.Continue = o.Continue
 		return &options
 	}
 	return cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{

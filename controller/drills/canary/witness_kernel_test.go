@@ -39,16 +39,19 @@ func (p *pair) startWitness() (lost func(*dbserver.Server) int64) {
 	switch engine := p.policy.Spec.Engine; engine {
 	case "postgresql":
 		psql(t, p.primary, "postgres", "CREATE SCHEMA mooring_canary; "+table)
-		program, arguments = "psql", "-XAtq -v ON_ERROR_STOP=1 -U postgres -h 127.0.0.1 -p "
+		program = "psql"
+		arguments = "-XAtq -v ON_ERROR_STOP=1 -U postgres -h 127.0.0.1 -p "
 		statement = "UPDATE mooring_canary.witness SET n = n + 1 RETURNING n;\n"
 		counter = func(s *dbserver.Server) string { return psql(t, s, "postgres", "SELECT n FROM mooring_canary.witness") }
 	case "redis":
 		query(t, p.primary, "SET witness 0")
-		program, arguments = "redis-cli", "-r -1 -h 127.0.0.1 -p "
+		program = "redis-cli"
+		arguments = "-r -1 -h 127.0.0.1 -p "
 		counter = func(s *dbserver.Server) string { return query(t, s, "GET witness") }
 	default:
 		query(t, p.primary, table)
-		program, arguments = "mariadb", "--no-defaults -BN -u root -h 127.0.0.1 -P "
+		program = "mariadb"
+		arguments = "--no-defaults -BN -u root -h 127.0.0.1 -P "
 		if engine == "mysql" {
 			cache, err := dbserver.Cache()
 			require.NoError(t, err)
@@ -57,6 +60,7 @@ func (p *pair) startWitness() (lost func(*dbserver.Server) int64) {
 		statement = "UPDATE mooring_canary.witness SET n = LAST_INSERT_ID(n + 1); SELECT LAST_INSERT_ID();\n"
 		counter = func(s *dbserver.Server) string { return query(t, s, "SELECT n FROM mooring_canary.witness") }
 	}
+
 	cmd, err := dbserver.Command(t.Context(), "", "", program, strings.Fields(arguments+strconv.Itoa(p.front.port))...)
 	require.NoError(t, err)
 	if statement == "" {
@@ -64,8 +68,10 @@ func (p *pair) startWitness() (lost func(*dbserver.Server) int64) {
 	} else {
 		cmd.Stdin = endless(statement)
 	}
+
 	var out strings.Builder
-	cmd.Stdout, cmd.SysProcAttr.Pdeathsig = &out, syscall.SIGKILL
+	cmd.Stdout = &out
+	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	require.NoError(t, cmd.Start())
 	last := func(text string) int64 {
 		words := strings.Fields(text)
@@ -100,7 +106,8 @@ func (p *pair) measureLoss(lag time.Duration, crash func()) (canary *v1alpha1.Lo
 	p.endFault()
 	status := p.await(v1alpha1.CanaryCompleted)
 	require.NotNil(t, status.LostCommits, status.Message)
-	canary, witness = status.LostCommits, lost(p.replica)
+	witness = lost(p.replica)
+	canary = status.LostCommits
 	t.Logf("lag %v, %s (%s): the witness lost %d commits, the canary %d; blind spot %v",
 		lag, canary.Replication, canary.Evidence, witness, canary.Count, canary.BlindSpot.Duration)
 

@@ -82,6 +82,7 @@ func write(ctx context.Context, connect connectFunc, l *ledger, b *burst) {
 		case <-ticker.C:
 		}
 	}
+
 	l.tick()
 	w.mu.Lock()
 	w.cancelConnecting()
@@ -98,22 +99,26 @@ func write(ctx context.Context, connect connectFunc, l *ledger, b *burst) {
 func (w *writer) next(ctx context.Context) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now, progress := w.ledger.now(), w.ledger.progress()
+	now := w.ledger.now()
+	progress := w.ledger.progress()
 	loggingIn := w.pruneConnecting(now)
 	bursting := len(w.burst.sessions) > 0 && now-progress.steady.end < interval
 	if bursting || progress.attempts >= w.ledger.limit {
 		return
 	}
+
 	if last := len(w.idle) - 1; last >= 0 {
 		s := w.idle[last]
 		w.idle = w.idle[:last]
 		w.send(ctx, s)
 		return
 	}
+
 	total := 0
 	for _, n := range w.inFlight {
 		total += n
 	}
+
 	onlySlow := total >= maxWritesPerServer && now-progress.steady.end < suspectAfter
 	if !loggingIn && !onlySlow && total < maxWritesInFlight && now >= w.notBefore {
 		w.open(ctx, now)
@@ -139,11 +144,13 @@ func (w *writer) pruneConnecting(now time.Duration) (loggingIn bool) {
 		}
 		kept = append(kept, c)
 	}
+
 	if len(silent) >= maxSilent {
 		// Keep the oldest attempt, in case the server is only very slow.
 		silent[1].cancel()
 		kept = slices.DeleteFunc(kept, func(c *connection) bool { return c == silent[1] })
 	}
+
 	w.connecting = kept
 	return loggingIn || answered == maxLogins
 }
@@ -245,7 +252,8 @@ func (w *writer) awaitBurst(s session) bool {
 func (w *writer) commit(ctx context.Context, s session) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	number, started := w.ledger.begin(), time.Now()
+	number := w.ledger.begin()
+	started := time.Now()
 	err := s.checkPrimary(ctx)
 	check := time.Since(started)
 	if err != nil {
@@ -253,6 +261,7 @@ func (w *writer) commit(ctx context.Context, s session) error {
 	} else {
 		err = s.write(ctx, number)
 	}
+
 	// The latency is that of the slower step. An application needs one round trip, but a stall can hit either.
 	w.ledger.finish(number, s.server(), min(check, time.Since(started)-check), err)
 	return err

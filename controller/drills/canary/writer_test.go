@@ -64,12 +64,14 @@ func (s *simulation) connect(ctx context.Context, notify func(loginEvent)) (sess
 	if s.broken(name) && s.brokenLogin != nil {
 		return nil, s.brokenLogin(ctx)
 	}
+
 	for range 4 {
 		if !sleep.For(ctx, s.login/4) {
 			return nil, ctx.Err()
 		}
 		notify(serverSentData)
 	}
+
 	s.maxOpen.Store(max(s.maxOpen.Load(), s.open.Add(1)))
 	return simulatedSession{simulation: s, name: name}, nil
 }
@@ -92,7 +94,8 @@ func (s simulatedSession) write(ctx context.Context, _ int64) error {
 
 // measure runs the writer for a minute on a fake clock.
 func (s *simulation) measure(t *testing.T) *v1alpha1.CanaryStatus {
-	status, budget := &v1alpha1.CanaryStatus{}, 0
+	status := &v1alpha1.CanaryStatus{}
+	budget := 0
 	synctest.Test(t, func(t *testing.T) {
 		s.ledger = newLedger()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -120,16 +123,19 @@ func TestTimeoutsDoNotInflateDowntime(t *testing.T) {
 		"the server became read-only": {brokenWrite: func(context.Context) error { return errRejected }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s.commit, s.login = time.Millisecond, 4*time.Millisecond
+			s.commit = time.Millisecond
+			s.login = 4 * time.Millisecond
 			downtime := s.measure(t).Downtime
 			require.Len(t, downtime.Periods, 1)
 			require.False(t, downtime.Ongoing)
 			require.GreaterOrEqual(t, downtime.Total.Duration, switchesAt-failsAt)
-			resolution, logins := 2*interval, 2
+			resolution := 2 * interval
+			logins := 2
 			if !s.unreachable {
 				resolution += loginInterval
 				logins += int((switchesAt-failsAt)/time.Second) + 1
 			}
+
 			require.LessOrEqual(t, downtime.Total.Duration, switchesAt-failsAt+resolution)
 			require.LessOrEqual(t, int(s.accepted.Load()), logins, "at most one login a second during the outage")
 		})
@@ -194,7 +200,8 @@ func TestTheBurstEndsWithTheFailover(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			m := &measurement{run: &run{canary: newCanary(nil, "", nil)}, ledger: newLedger(), burst: &burst{}}
 			time.Sleep(time.Minute)
-			m.fault.start, m.ledger.steady = failsAt, span{c.steadySince, time.Minute}
+			m.fault.start = failsAt
+			m.ledger.steady = span{c.steadySince, time.Minute}
 			m.ledger.serving["first"] = span{}
 			if !c.sameServer {
 				m.ledger.serving["second"] = span{}
@@ -245,6 +252,7 @@ func TestConnectDowntime(t *testing.T) {
 			} else {
 				require.Equal(t, 15*second, status.ConnectDowntime.Total.Duration, name) // from 9s to 24s
 			}
+
 			require.LessOrEqual(t, s.accepted.Load(), int32(61), name)
 			require.Zero(t, s.open.Load(), name)
 		})

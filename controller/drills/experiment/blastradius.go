@@ -23,12 +23,14 @@ func (pl *Planner) watchBlastRadius(ctx context.Context, t *run) bool {
 	if len(t.e.Status.Members) == 0 || t.e.Status.StartedAt == nil || t.ending() || t.expired() {
 		return false
 	}
+
 	no, err := pl.budget.CheckRunning(ctx, t.e)
 	switch {
 	case no != nil:
 		t.set(v1alpha1.WithinBlastRadius, metav1.ConditionFalse, no.Reason, kube.Clip("stopping the fault: "+no.Message))
 	case err != nil:
-		t.set(v1alpha1.WithinBlastRadius, metav1.ConditionUnknown, "NotChecked", kube.Clip("the other members could not be checked: "+err.Error()))
+		t.set(v1alpha1.WithinBlastRadius, metav1.ConditionUnknown, "NotChecked",
+			kube.Clip("the other members could not be checked: "+err.Error()))
 	case t.e.Spec.AllowWiderOutage: // only maintenance and commits were checked
 		meta.RemoveStatusCondition(&t.e.Status.Conditions, v1alpha1.WithinBlastRadius)
 	default:

@@ -36,10 +36,12 @@ func (pl *Planner) CheckCanary(ctx context.Context, e *v1alpha1.ChaosExperiment)
 	if no, err := pl.checkCanaryService(ctx, e.Namespace, e.Spec.Canary); no != nil || err != nil {
 		return no, err
 	}
+
 	var pods corev1.PodList
 	if err := pl.kube.List(ctx, &pods, client.MatchingLabels{"app.kubernetes.io/name": canaryName}); err != nil {
 		return nil, fmt.Errorf("list canary pods: %w", err)
 	}
+
 	switch {
 	case len(pods.Items) == 0:
 		return kube.RejectTransient("CanaryNotInstalled",
@@ -100,7 +102,8 @@ func canaryWriting(e *v1alpha1.ChaosExperiment) bool {
 func (r *Reconciler) awaitCanary(ctx context.Context, e *v1alpha1.ChaosExperiment, shard string) (time.Duration, error) {
 	after := e.DeepCopy()
 	after.Status.CanaryShard = shard
-	after.Status.ObservedGeneration, after.Status.Phase = e.Generation, v1alpha1.ExperimentPending
+	after.Status.ObservedGeneration = e.Generation
+	after.Status.Phase = v1alpha1.ExperimentPending
 	r.requesters.Attribute(ctx, after)
 	// The experiment keeps its place in the queue while TargetsResolved is False.
 	r.setCondition(after, v1alpha1.TargetsResolved, metav1.ConditionFalse, "WaitingForCanary",

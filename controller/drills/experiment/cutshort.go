@@ -20,13 +20,17 @@ func (t *run) setCutShort() {
 	if !stoppable(t.e) {
 		return
 	}
-	status, reason, planned := metav1.ConditionUnknown, "", t.e.Spec.Duration.Duration
+
+	status := metav1.ConditionUnknown
+	reason := ""
+	planned := t.e.Spec.Duration.Duration
 	var parts []string
 	for i := range t.targets() {
 		x := &t.targets()[i]
 		if x.StartedAt == nil || x.Reason == lifecycle.EndDeadline {
 			continue
 		}
+
 		cause, text := t.endCause(x)
 		switch {
 		case x.EndedAt != nil && x.Deadline != nil && x.EndedAt.Before(x.Deadline):
@@ -40,11 +44,13 @@ func (t *run) setCutShort() {
 		default:
 			continue
 		}
+
 		// Any other cause takes precedence, because it keeps the experiment from passing.
 		if reason == "" || reason == report.ContainerExited {
 			reason = cause
 		}
 	}
+
 	if len(parts) > 0 {
 		t.set(v1alpha1.CutShort, status, reason, kube.Clip(strings.Join(kube.ClipList(parts, 4), "; ")))
 	}
@@ -65,6 +71,7 @@ func (t *run) endCause(x *v1alpha1.ChaosTargetStatus) (reason, text string) {
 	default:
 		return "EndedEarly", "it stopped having an effect on the node"
 	}
+
 	switch active := meta.FindStatusCondition(t.e.Status.Conditions, v1alpha1.FaultActive); {
 	case t.startFailed():
 		return reasonStartFailed, "it failed to start on a target"

@@ -31,11 +31,13 @@ func (r *Reconciler) checkApproved(
 	if !p.Spec.Chaos.FourEyes || owner == nil {
 		return checkApprovable(e, p), nil
 	}
+
 	var w v1alpha1.ChaosWorkflow
 	err := r.kube.Live.Get(ctx, client.ObjectKey{Namespace: e.Namespace, Name: owner.Name}, &w)
 	if client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("read workflow %q: %w", owner.Name, err)
 	}
+
 	why := "its workflow was deleted"
 	if w.UID == owner.UID {
 		why = requester.WorkflowObjection(&w)

@@ -37,29 +37,38 @@ func (pl *Planner) setGuards(ctx context.Context, e *v1alpha1.ChaosExperiment, p
 	if len(e.Spec.Guards) == 0 {
 		return nil
 	}
+
 	kind, _ := faultspec.Of(&e.Spec.Fault)
 	if !hasDuration(kind) {
-		return kube.Reject("InvalidGuard", "%s cannot be stopped, so guards have no effect: remove the guards and use the report to see the impact", kind)
+		return kube.Reject("InvalidGuard",
+			"%s cannot be stopped, so guards have no effect: remove the guards and use the report to see the impact", kind)
 	}
+
 	for i := range e.Spec.Guards {
 		if g := &e.Spec.Guards[i]; g.Of == v1alpha1.GuardTargets && g.MaxP99 != "" && (kind == "net-delay" || kind == "statement-delay") {
-			return kube.Reject("InvalidGuard", "guard %d cannot detect this fault: %s adds latency before statements reach the server, but latency is measured inside the server; use maxRoundTrip or minRate, or guard the other instances", i+1, kind)
+			return kube.Reject("InvalidGuard",
+				"guard %d cannot detect this fault: %s adds latency before statements reach the server, but latency is measured inside the server; use maxRoundTrip or minRate, or guard the other instances", i+1, kind)
 		}
 		if e.Spec.Guards[i].MaxReplicationDelay != nil && kind == "clock-skew" {
-			return kube.Reject("InvalidGuard", "guard %d would be skewed by the clock offset, because replication lag is computed from the servers' clocks: guard the error rate or the statement rate", i+1)
+			return kube.Reject("InvalidGuard",
+				"guard %d would be skewed by the clock offset, because replication lag is computed from the servers' clocks: guard the error rate or the statement rate", i+1)
 		}
 		if least := guardWindow(&e.Spec.Guards[i]) + guardLate; e.Spec.Duration.Duration < least {
-			return kube.Reject("InvalidGuard", "guard %d can never trigger: it needs %v to detect a violation, but the fault lasts only %v", i+1, least, e.Spec.Duration.Duration)
+			return kube.Reject("InvalidGuard", "guard %d can never trigger: it needs %v to detect a violation, but the fault lasts only %v",
+				i+1, least, e.Spec.Duration.Duration)
 		}
 	}
+
 	now := pl.now()
-	seen, peers := map[string]report.Memory{}, pl.inventory.PolicyAddresses(ctx, e.Namespace, e.Spec.Target.Policy)
+	seen := map[string]report.Memory{}
+	peers := pl.inventory.PolicyAddresses(ctx, e.Namespace, e.Spec.Target.Policy)
 	for i := range e.Spec.Guards {
 		g := &e.Spec.Guards[i]
 		watched, no := pl.watchedBy(g, p)
 		if no != nil {
 			return no
 		}
+
 		n := len(p.guards)
 		for _, w := range watched {
 			m, asked := seen[w.Pod]
@@ -71,12 +80,16 @@ func (pl *Planner) setGuards(ctx context.Context, e *v1alpha1.ChaosExperiment, p
 				return no
 			}
 		}
+
 		if len(p.guards) == n {
-			return kube.Reject("InvalidGuard", "guard %d applies to no instance: none has the statement or replication measurements that it needs", i+1)
+			return kube.Reject("InvalidGuard",
+				"guard %d applies to no instance: none has the statement or replication measurements that it needs", i+1)
 		}
 	}
+
 	if n := len(p.guards); n > v1alpha1.MaxGuards {
-		return kube.Reject("InvalidGuard", "the guards add up to %d limits across all instances, but the maximum is %d", n, v1alpha1.MaxGuards)
+		return kube.Reject("InvalidGuard", "the guards add up to %d limits across all instances, but the maximum is %d", n,
+			v1alpha1.MaxGuards)
 	}
 	return nil
 }
@@ -108,6 +121,7 @@ func (pl *Planner) watchedBy(g *v1alpha1.Guard, p *resolution) ([]crdtypes.Guard
 		}
 		return out, nil
 	}
+
 	for _, m := range p.Members {
 		inCluster := slices.ContainsFunc(p.Selected, func(c inventory.Member) bool { return c.Cluster == m.Cluster })
 		chosen := slices.ContainsFunc(p.Selected, func(c inventory.Member) bool { return c.Pod.UID == m.Pod.UID })
@@ -120,8 +134,10 @@ func (pl *Planner) watchedBy(g *v1alpha1.Guard, p *resolution) ([]crdtypes.Guard
 		}
 		out = append(out, crdtypes.GuardStatus{Pod: m.Pod.Name, Node: m.Pod.Spec.NodeName, Instance: kube.Clip(in.GetId())})
 	}
+
 	if len(out) == 0 {
-		return nil, kube.Reject("InvalidGuard", "a guard applies to the other instances in the targets' database clusters, but none of them is ready: set `of: Targets`")
+		return nil, kube.Reject("InvalidGuard",
+			"a guard applies to the other instances in the targets' database clusters, but none of them is ready: set `of: Targets`")
 	}
 	return out, nil
 }
@@ -135,6 +151,7 @@ func (p *resolution) setGuard(g *crdtypes.GuardLimit, w crdtypes.GuardStatus, m 
 		}
 		return kube.RejectTransient("NotMeasured", "a guard has no measurements for pod %q: %s", w.Pod, why)
 	}
+
 	s, about, err := guard.NewGuard(g, m.Steps)
 	if err != nil {
 		return kube.Reject("NotMeasured", "a guard cannot monitor pod %q: %s", w.Pod, err)
@@ -142,7 +159,10 @@ func (p *resolution) setGuard(g *crdtypes.GuardLimit, w crdtypes.GuardStatus, m 
 	if !about {
 		return nil
 	}
-	s.Pod, s.Node, s.Instance = w.Pod, w.Node, w.Instance
+
+	s.Pod = w.Pod
+	s.Node = w.Node
+	s.Instance = w.Instance
 	v, err := guard.Evaluate(&s, m.Steps, now.Add(-guardBefore), now.Add(-guardBefore), now)
 	if err != nil {
 		return kube.Reject("InvalidGuard", "%s", err)
@@ -150,6 +170,7 @@ func (p *resolution) setGuard(g *crdtypes.GuardLimit, w crdtypes.GuardStatus, m 
 	if v.Broken != "" {
 		return kube.Reject(lifecycle.ReasonNotSteady, "pod %q already violates a guard before the fault: %s", w.Pod, v.Broken)
 	}
+
 	p.guards = append(p.guards, s)
 	return nil
 }
@@ -179,7 +200,8 @@ func (gm *guardMonitor) watch(ctx context.Context, t *run) bool {
 		return false
 	}
 	if len(t.e.Spec.Guards) > 0 && len(st.Guards) == 0 || len(t.e.Spec.Metrics) != len(st.Metrics) {
-		t.set(v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady, "stopping the fault: the status lacks the baselines of its guards")
+		t.set(v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady,
+			"stopping the fault: the status lacks the baselines of its guards")
 		return true
 	}
 	heard := gm.watchDue(t)
@@ -192,7 +214,8 @@ func (gm *guardMonitor) watch(ctx context.Context, t *run) bool {
 		from = earliest
 	}
 	// A hung agent must not delay lease renewals for longer than one request timeout.
-	memories, peers := make([]report.Memory, len(st.Guards)), gm.inventory.PolicyAddresses(ctx, t.e.Namespace, t.e.Spec.Target.Policy)
+	memories := make([]report.Memory, len(st.Guards))
+	peers := gm.inventory.PolicyAddresses(ctx, t.e.Namespace, t.e.Spec.Target.Policy)
 	kube.Parallelize(len(st.Guards), func(i int) {
 		if g := &st.Guards[i]; i == firstOf(st.Guards, g.Pod) {
 			memories[i] = gm.inventory.History(ctx, g.Node, g.Instance, from, t.now, peers...)
@@ -218,7 +241,8 @@ func (gm *guardMonitor) watch(ctx context.Context, t *run) bool {
 		}
 	}
 	if len(broken) > 0 {
-		t.set(v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady, kube.Clip("stopping the fault: "+strings.Join(kube.ClipList(broken, 8), "; ")))
+		t.set(v1alpha1.SteadyState, metav1.ConditionFalse, lifecycle.ReasonNotSteady,
+			kube.Clip("stopping the fault: "+strings.Join(kube.ClipList(broken, 8), "; ")))
 		return true
 	}
 	if measured == 0 {
@@ -246,9 +270,11 @@ func (gm *guardMonitor) watchDue(t *run) map[string]time.Time {
 		}
 		gm.watched[t.e.UID] = v
 	}
+
 	if t.now.Sub(v.checked) < renewEvery-renewEvery/10 {
 		return nil
 	}
+
 	v.checked = t.now
 	return v.measured
 }

@@ -31,8 +31,11 @@ const maxPeers = 64
 
 // peersOf returns the peer addresses that a network fault on m is limited to. It returns nil if the
 // fault has no peers for the controller to resolve.
-func (pl *Planner) peersOf(ctx context.Context, e *v1alpha1.ChaosExperiment, m inventory.Member, own []inventory.Member) ([]string, *kube.Rejection, error) {
-	t, who := faultspec.Traffic(&e.Spec.Fault), faultspec.Peers(&e.Spec.Fault)
+func (pl *Planner) peersOf(
+	ctx context.Context, e *v1alpha1.ChaosExperiment, m inventory.Member, own []inventory.Member,
+) ([]string, *kube.Rejection, error) {
+	t := faultspec.Traffic(&e.Spec.Fault)
+	who := faultspec.Peers(&e.Spec.Fault)
 	if who == "" {
 		return nil, nil, nil
 	}
@@ -56,7 +59,9 @@ func (pl *Planner) peersOf(ctx context.Context, e *v1alpha1.ChaosExperiment, m i
 	case t.PeerService != "":
 		out, no, err = pl.serviceAddresses(ctx, namespace, t.PeerService)
 	case t.Replication && e.Spec.Fault.NetworkBandwidth != nil && isSolePrimary(m, own):
-		return nil, kube.Reject("WrongEnd", "networkBandwidth limits incoming traffic, and primary %q receives only replication acknowledgements: target a replica", m.Pod.Name), nil
+		return nil, kube.Reject("WrongEnd",
+			"networkBandwidth limits incoming traffic, and primary %q receives only replication acknowledgements: target a replica",
+			m.Pod.Name), nil
 	default:
 		out, err = pl.instanceAddresses(ctx, m, own, t.PeerRole)
 	}
@@ -69,9 +74,12 @@ func (pl *Planner) peersOf(ctx context.Context, e *v1alpha1.ChaosExperiment, m i
 	out = slices.Compact(out)
 	switch {
 	case len(out) == 0:
-		return nil, kube.RejectTransient("NoPeers", "pod %q of database cluster %q has no peer with an IP address (%s)", m.Pod.Name, m.Cluster, who), nil
+		return nil, kube.RejectTransient("NoPeers", "pod %q of database cluster %q has no peer with an IP address (%s)", m.Pod.Name,
+			m.Cluster, who), nil
 	case len(out) > maxPeers:
-		return nil, kube.Reject("TooManyPeers", "pod %q has %d peer addresses (%s), but a fault supports at most %d: list their networks in peers instead", m.Pod.Name, len(out), who, maxPeers), nil
+		return nil, kube.Reject("TooManyPeers",
+			"pod %q has %d peer addresses (%s), but a fault supports at most %d: list their networks in peers instead", m.Pod.Name,
+			len(out), who, maxPeers), nil
 	}
 	return out, nil, nil
 }
@@ -107,10 +115,12 @@ func (pl *Planner) serviceAddresses(ctx context.Context, namespace, name string)
 	if err != nil {
 		return nil, nil, fmt.Errorf("read service %q: %w", name, err)
 	}
+
 	all := slices.DeleteFunc(slices.Clone(s.Spec.ClusterIPs), func(ip string) bool { return ip == "" || ip == corev1.ClusterIPNone })
 	if len(s.Spec.Selector) == 0 {
 		return all, nil, nil
 	}
+
 	pods, err := pl.podAddresses(ctx, namespace, labels.SelectorFromSet(s.Spec.Selector))
 	return append(all, pods...), nil, err
 }
@@ -124,16 +134,19 @@ func podsLosingWrites(ctx context.Context, reader client.Reader, f *v1alpha1.Fau
 	if f.NodeRestart == nil || f.NodeRestart.Sync == nil || *f.NodeRestart.Sync {
 		return nil, nil
 	}
+
 	var pods corev1.PodList
 	if err := reader.List(ctx, &pods, client.MatchingFields{kube.PodsByNode: target.Spec.NodeName}); err != nil {
 		return nil, fmt.Errorf("list pods of node %q: %w", target.Spec.NodeName, err)
 	}
+
 	var names []string
 	for i := range pods.Items {
 		if pod := &pods.Items[i]; pod.UID != target.UID {
 			names = append(names, pod.Namespace+"/"+pod.Name)
 		}
 	}
+
 	slices.Sort(names)
 	if len(names) > maxOtherPods {
 		names = append(names[:maxOtherPods-1], fmt.Sprintf("and %d more", len(names)-maxOtherPods+1))
@@ -151,6 +164,7 @@ func budgetWarnings(ctx context.Context, reader client.Reader, p *resolution) []
 	if plans == nil {
 		plans = []*disruption.Claim{&p.Claim}
 	}
+
 	var namespaces, warnings []string
 	targets := map[string][]inventory.Member{}
 	for _, plan := range plans {
@@ -160,6 +174,7 @@ func budgetWarnings(ctx context.Context, reader client.Reader, p *resolution) []
 		}
 		targets[namespace] = append(targets[namespace], plan.Selected...)
 	}
+
 	for _, namespace := range namespaces {
 		budgets, err := listBudgets(ctx, reader, namespace)
 		if err != nil {
@@ -170,6 +185,7 @@ func budgetWarnings(ctx context.Context, reader client.Reader, p *resolution) []
 			warnings = append(warnings, fmt.Sprintf("the effect on PodDisruptionBudgets in namespace %q is unknown: %s", namespace, why))
 			continue
 		}
+
 		for i := range budgets {
 			if warning := budgetWarning(&budgets[i], targets[namespace]); warning != "" {
 				warnings = append(warnings, warning)
@@ -185,11 +201,13 @@ func listBudgets(ctx context.Context, reader client.Reader, namespace string) ([
 	if err := reader.List(ctx, &budgets, client.InNamespace(namespace)); !meta.IsNoMatchError(err) {
 		return budgets.Items, err
 	}
+
 	beta := &unstructured.UnstructuredList{}
 	beta.SetGroupVersionKind(schema.GroupVersionKind{Group: "policy", Version: "v1beta1", Kind: "PodDisruptionBudgetList"})
 	if err := reader.List(ctx, beta, client.InNamespace(namespace)); err != nil {
 		return nil, err
 	}
+
 	err := runtime.DefaultUnstructuredConverter.FromUnstructured(beta.UnstructuredContent(), &budgets)
 	// In this version, an empty selector matches no pod.
 	return slices.DeleteFunc(budgets.Items, func(b policyv1.PodDisruptionBudget) bool {
@@ -202,12 +220,14 @@ func budgetWarning(budget *policyv1.PodDisruptionBudget, targets []inventory.Mem
 	if err != nil {
 		return "" // Kubernetes ignores such a budget too.
 	}
+
 	var pods []string
 	for _, m := range targets {
 		if kube.PodReady(m.Pod) && selector.Matches(labels.Set(m.Pod.Labels)) {
 			pods = append(pods, m.Pod.Name)
 		}
 	}
+
 	name := budget.Namespace + "/" + budget.Name
 	switch {
 	case len(pods) == 0:

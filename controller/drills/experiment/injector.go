@@ -58,6 +58,7 @@ func request(e *v1alpha1.ChaosExperiment, t *v1alpha1.ChaosTargetStatus, notAfte
 	if len(t.Peers) > 0 {
 		params["peers"] = strings.Join(t.Peers, ",")
 	}
+
 	spec := &agentpb.FaultSpec{Kind: kind, Params: params, Duration: durationpb.New(e.Spec.Duration.Duration)}
 	if !notAfter.IsZero() {
 		spec.NotAfter = timestamppb.New(notAfter)
@@ -75,6 +76,7 @@ func (inj *injector) observeAll(t *run) {
 		if lifecycle.TargetEnded(x) {
 			continue
 		}
+
 		s, err := inj.agents.Status(x.Node)
 		t.seen[i] = s
 		if s.Reply == nil {
@@ -84,11 +86,14 @@ func (inj *injector) observeAll(t *run) {
 			}
 			continue
 		}
+
 		x.Message = ""
 		if f := lifecycle.FindFault(s.Reply, x.FaultUID); f != nil {
 			observe(x, f)
 		} else if lost(x, s) {
-			x.State, x.Reason, x.Recovered = v1alpha1.ChaosEnded, lifecycle.EndUnknown, false
+			x.State = v1alpha1.ChaosEnded
+			x.Reason = lifecycle.EndUnknown
+			x.Recovered = false
 			x.Message = "the agent restarted and has no record of the fault: the fault has ended, but its end time is unknown"
 		}
 	}
@@ -109,18 +114,23 @@ func observe(x *v1alpha1.ChaosTargetStatus, f *agentpb.Fault) {
 	if f.GetDeadline().IsValid() && f.GetDeadline().AsTime().Unix() > 0 {
 		x.Deadline = kube.MicroTime(f.GetDeadline().AsTime())
 	}
+
 	x.Hits = max(x.Hits, int64(f.GetHits()))
 	x.Message = kube.Clip(f.GetError())
 	if f.GetPhase() != "" { // the fault has started, so clear the previous attempt's result
-		x.Reason, x.EndedAt, x.Recovered = "", nil, false
+		x.Reason = ""
+		x.EndedAt = nil
+		x.Recovered = false
 	}
+
 	switch f.GetPhase() {
 	case "active":
 		x.State = v1alpha1.ChaosActive
 	case "stuck":
 		x.State = v1alpha1.ChaosStuck
 	case "ended":
-		x.State, x.Reason = v1alpha1.ChaosEnded, kube.Clip(f.GetReason())
+		x.State = v1alpha1.ChaosEnded
+		x.Reason = kube.Clip(f.GetReason())
 		x.Residue = kube.ClipList(f.GetResidue(), 32)
 		x.Recovered = f.GetVerified() && len(f.GetResidue()) == 0
 		if f.GetEnded().IsValid() && f.GetEnded().AsTime().Unix() > 0 {
@@ -151,9 +161,11 @@ func (inj *injector) act(ctx context.Context, t *run) {
 			t.setActive(metav1.ConditionFalse, reasonStartFailed, err.Error())
 		}
 	}
+
 	if !t.ending() {
 		return
 	}
+
 	// An active fault expires at its deadline, so it needs no stop request. A pending fault always needs
 	// a stop request, because it may have started without the controller's knowledge.
 	expiresAlone := !t.stopRequested() && !t.startFailed() && !lifecycle.SafetyStop(t.e)
@@ -218,6 +230,7 @@ func (inj *injector) renew(ctx context.Context, t *run, x *v1alpha1.ChaosTargetS
 			return
 		}
 	}
+
 	x.Message = kube.Clip("failed to renew the fault's lease: " + fleet.Text(err))
 	t.renewFailed.Store(true)
 }
@@ -242,7 +255,9 @@ func (inj *injector) withdraw(ctx context.Context, x *v1alpha1.ChaosTargetStatus
 			}
 			return
 		}
-		x.State, x.Reason = v1alpha1.ChaosEnded, lifecycle.EndUnknown
+
+		x.State = v1alpha1.ChaosEnded
+		x.Reason = lifecycle.EndUnknown
 	default:
 		x.Message = kube.Clip("failed to stop the fault: " + fleet.Text(err))
 	}
@@ -254,6 +269,7 @@ func (inj *injector) resumeAll(ctx context.Context, t *run) bool {
 	if t.starting() || t.deadline().Sub(t.now) <= faultspec.StartAllowance+minResume {
 		return false
 	}
+
 	again := false
 	var mayNot *kube.Rejection
 	looked := false
@@ -268,19 +284,24 @@ func (inj *injector) resumeAll(ctx context.Context, t *run) bool {
 			t.awaited++ // the agent is not back, or has not found the instance yet
 			continue
 		}
+
 		if !looked {
-			looked, mayNot = true, inj.planner.recheck(ctx, t)
+			looked = true
+			mayNot = inj.planner.recheck(ctx, t)
 		}
 		if mayNot != nil {
 			t.awaited++
 			x.Message = kube.Clip("not resumed yet: " + mayNot.Message)
 			continue
 		}
+
 		inj.forget(x.FaultUID)
-		x.FaultUID, x.Message = nextAttempt(x.FaultUID), "resuming after an agent restart"
+		x.FaultUID = nextAttempt(x.FaultUID)
+		x.Message = "resuming after an agent restart"
 		if x.Reason == lifecycle.EndWithContainer {
 			x.Message = "resuming after a container restart"
 		}
+
 		x.State = v1alpha1.ChaosPending // the previous attempt's result stays until the next one starts
 		again = true
 	}
@@ -308,10 +329,12 @@ func (inj *injector) expireSilent(ctx context.Context, t *run) {
 	if lifecycle.TakesNodeDown(&t.e.Spec.Fault) {
 		maxWait = lifecycle.PowerOnTimeout
 	}
+
 	overdue := t.ending() && inj.term.Waited(t.expiry()) > maxWait
 	for i := range t.targets() {
 		if x := &t.targets()[i]; !lifecycle.TargetEnded(x) && t.silent[i] != nil && (overdue || inj.endedWithNode(ctx, t, x)) {
-			x.State, x.Reason = v1alpha1.ChaosEnded, lifecycle.EndAgentSilent
+			x.State = v1alpha1.ChaosEnded
+			x.Reason = lifecycle.EndAgentSilent
 			x.Message = kube.Clip("the fault has expired, but the agent has not reported the result: " + fleet.Text(t.silent[i]))
 		}
 	}

@@ -186,13 +186,17 @@ func checkPolicy(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy) *kube.
 	if no := checkApprovable(e, p); no != nil {
 		return no
 	}
+
 	most, err := p.Spec.Chaos.MaxDuration.Parse()
 	if err != nil || most < 0 {
-		return kube.Reject("NotAllowed", "policy %q has an invalid spec.chaos.maxDuration %q: it must be between 1s and 24h", p.Name, p.Spec.Chaos.MaxDuration)
+		return kube.Reject("NotAllowed", "policy %q has an invalid spec.chaos.maxDuration %q: it must be between 1s and 24h", p.Name,
+			p.Spec.Chaos.MaxDuration)
 	}
 	if most > 0 && e.Spec.Duration.Duration > most {
-		return kube.Reject("TooLong", "the duration %v exceeds spec.chaos.maxDuration of policy %q (%v)", e.Spec.Duration.Duration, p.Name, most)
+		return kube.Reject("TooLong", "the duration %v exceeds spec.chaos.maxDuration of policy %q (%v)", e.Spec.Duration.Duration,
+			p.Name, most)
 	}
+
 	if no := checkSite(e); no != nil {
 		return no
 	}
@@ -202,7 +206,13 @@ func checkPolicy(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy) *kube.
 // ValidateFault checks a fault and its duration against the fault catalog.
 func ValidateFault(uid types.UID, f *v1alpha1.Fault, duration time.Duration) *kube.Rejection {
 	kind, params := faultspec.Of(f)
-	if err := chaos.Validate(chaos.Spec{UID: cmp.Or(string(uid), "new"), Kind: kind, Instance: "any", Params: params, Duration: duration}); err != nil {
+	if err := chaos.Validate(chaos.Spec{
+		UID:      cmp.Or(string(uid), "new"),
+		Kind:     kind,
+		Instance: "any",
+		Params:   params,
+		Duration: duration,
+	}); err != nil {
 		return kube.Reject("InvalidFault", "invalid fault: %s", strings.ReplaceAll(err.Error(), "\n", "; "))
 	}
 	return nil
@@ -210,9 +220,12 @@ func ValidateFault(uid types.UID, f *v1alpha1.Fault, duration time.Duration) *ku
 
 // target returns the initial status of a selected member. It rejects a member that is not ready, does
 // not map to one instance, or runs on a node that does not support the fault.
-func (pl *Planner) target(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy, m inventory.Member, kind string) (*v1alpha1.ChaosTargetStatus, *kube.Rejection) {
+func (pl *Planner) target(
+	e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy, m inventory.Member, kind string,
+) (*v1alpha1.ChaosTargetStatus, *kube.Rejection) {
 	if m.Cluster == "" {
-		return nil, kube.Reject("NoCluster", "pod %q has no label %q, so its database cluster is unknown and the impact cannot be checked", m.Pod.Name, inventory.ClusterLabel(p))
+		return nil, kube.Reject("NoCluster", "pod %q has no label %q, so its database cluster is unknown and the impact cannot be checked",
+			m.Pod.Name, inventory.ClusterLabel(p))
 	}
 	if !kube.PodReady(m.Pod) {
 		return nil, kube.RejectBusy("PodNotReady", "pod %q is not ready, so an experiment on it would be inconclusive", m.Pod.Name)
@@ -227,6 +240,7 @@ func (pl *Planner) target(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolic
 		}
 		return x, checkOwned(k, m.Pod)
 	}
+
 	in, no := pl.inventory.InstanceOf(p, m)
 	if no != nil {
 		return nil, no
@@ -237,9 +251,11 @@ func (pl *Planner) target(e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolic
 	if no := inventory.CheckClock(m.Pod, in.Status.Ahead); no != nil {
 		return nil, no
 	}
+
 	if no := checkCapable(in, m, kind); no != nil {
 		return nil, no
 	}
+
 	return &v1alpha1.ChaosTargetStatus{
 		Pod: m.Pod.Name, UID: string(m.Pod.UID), Node: m.Pod.Spec.NodeName, Instance: kube.Clip(in.GetId()),
 		Cluster: m.Cluster, Shard: m.Shard, Role: string(m.Role), State: v1alpha1.ChaosPending,
@@ -255,7 +271,8 @@ func checkCapable(in inventory.Instance, m inventory.Member, kind string) *kube.
 	if c.GetOk() {
 		return nil
 	}
-	return kube.Reject("NotCapable", "node %q of pod %q does not support %s (capability %s): %s", m.Pod.Spec.NodeName, m.Pod.Name, kind, c.GetName(), c.GetDetail())
+	return kube.Reject("NotCapable", "node %q of pod %q does not support %s (capability %s): %s", m.Pod.Spec.NodeName, m.Pod.Name, kind,
+		c.GetName(), c.GetDetail())
 }
 
 func capability(s *agentpb.StatusReply, name string) *agentpb.Capability {
@@ -274,6 +291,7 @@ func (pl *Planner) dryRun(ctx context.Context, e *v1alpha1.ChaosExperiment, p *r
 	if e.Spec.Fault.PodKill != nil {
 		return pl.dryRunPods(ctx, e, p)
 	}
+
 	refusals := make([]*kube.Rejection, len(p.targets))
 	kube.Parallelize(len(p.targets), func(i int) {
 		ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
@@ -284,7 +302,8 @@ func (pl *Planner) dryRun(ctx context.Context, e *v1alpha1.ChaosExperiment, p *r
 		ask.DryRun = true
 		reply, err := pl.agents.Apply(ctx, t.Node, 0, ask)
 		if err != nil {
-			refusals[i] = kube.Reject("AgentRefused", "the agent on node %q rejected the fault for pod %q: %s", t.Node, t.Pod, inventory.AgentCause(err))
+			refusals[i] = kube.Reject("AgentRefused", "the agent on node %q rejected the fault for pod %q: %s", t.Node, t.Pod,
+				inventory.AgentCause(err))
 			if inventory.Unanswered(err) {
 				refusals[i] = inventory.AgentRejection(t.Pod, err)
 			}

@@ -84,6 +84,7 @@ func TestPrometheusIsAskedForOneValue(t *testing.T) {
 		require.NoError(t, err)
 		require.InDelta(t, want, v, 0)
 	}
+
 	none, err := NewQuerier("", "", "")
 	require.NoError(t, err)
 	require.Nil(t, none)
@@ -116,12 +117,14 @@ func TestScenariosOfTheLibraryAreTaken(t *testing.T) {
 				require.NotNil(t, checkPolicy(e, &policy), "the template accepts no damage for the user")
 				require.NoError(t, faultspec.Set(&e.Spec.Fault, "accept", "damage"))
 			}
+
 			require.Nil(t, checkPolicy(e, &policy))
 			first := template.Spec.Emergency[0]
 			if kind, _ := faultspec.Of(&e.Spec.Fault); hasDuration(kind) {
 				require.Contains(t, first, "kubectl mooring chaos abort NAME")
 				for i := range e.Spec.Guards {
-					require.GreaterOrEqual(t, e.Spec.Duration.Duration, guardWindow(&e.Spec.Guards[i])+guardLate, "the guard could end nothing")
+					require.GreaterOrEqual(t, e.Spec.Duration.Duration, guardWindow(&e.Spec.Guards[i])+guardLate,
+						"the guard could end nothing")
 				}
 			} else {
 				require.Empty(t, e.Spec.Guards, "a guard could end nothing")

@@ -39,11 +39,13 @@ func checkOwned(k *v1alpha1.PodKill, pod *corev1.Pod) *kube.Rejection {
 	if owner == nil {
 		_, owner = operators.ByOwner(pod) // ob-operator recreates pods without marking itself as their controller
 	}
+
 	switch {
 	case owner != nil && owner.Kind == "Node":
 		return kube.Reject("Static", "pod %q is a static pod and cannot be deleted through the API server: use containerKill", pod.Name)
 	case owner == nil && !k.Unowned:
-		return kube.Reject("Unowned", "pod %q has no owning controller and would not be recreated: choose another pod, or set podKill.unowned", pod.Name)
+		return kube.Reject("Unowned",
+			"pod %q has no owning controller and would not be recreated: choose another pod, or set podKill.unowned", pod.Name)
 	}
 	return nil
 }
@@ -59,6 +61,7 @@ func deletePod(ctx context.Context, c *kube.Client, e *v1alpha1.ChaosExperiment,
 		// at the same time. A stored experiment can still specify 0.
 		how = append(how, client.GracePeriodSeconds(max(1, *s)))
 	}
+
 	if dry {
 		how = append(how, client.DryRunAll)
 	}
@@ -71,7 +74,8 @@ func (pl *Planner) dryRunPods(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 		x := &p.targets[i]
 		err := deletePod(ctx, pl.kube, e, x, true)
 		if apierrors.IsForbidden(err) {
-			return kube.Reject("NotDeletable", "the controller has no permission to delete pod %q; grant it in namespace %q with deploy/podkill/role.yaml or the chart value controller.podKillNamespaces: %s",
+			return kube.Reject("NotDeletable",
+				"the controller has no permission to delete pod %q; grant it in namespace %q with deploy/podkill/role.yaml or the chart value controller.podKillNamespaces: %s",
 				x.Pod, e.Namespace, err)
 		}
 		if err != nil {
@@ -89,9 +93,11 @@ func (pk *podKiller) killPod(ctx context.Context, t *run, x *v1alpha1.ChaosTarge
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("read pod %q: %w", x.Pod, err)
 	}
+
 	there := err == nil && string(pod.UID) == x.UID && pod.DeletionTimestamp == nil
 	if there && t.ending() {
-		x.State, x.Message = v1alpha1.ChaosFailed, "not deleted"
+		x.State = v1alpha1.ChaosFailed
+		x.Message = "not deleted"
 		return nil
 	}
 	if there {
@@ -103,11 +109,17 @@ func (pk *podKiller) killPod(ctx context.Context, t *run, x *v1alpha1.ChaosTarge
 			// The pod may have been deleted despite the error. The next reconciliation checks.
 			return fmt.Errorf("delete pod %q: %w", x.Pod, err)
 		default:
-			x.State, x.Message = v1alpha1.ChaosFailed, kube.Clip("not deleted: "+err.Error())
+			x.State = v1alpha1.ChaosFailed
+			x.Message = kube.Clip("not deleted: " + err.Error())
 			return nil
 		}
 	}
-	x.State, x.Hits, x.StartedAt, x.Deadline, x.Message = v1alpha1.ChaosActive, 1, kube.MicroTime(t.now), t.e.Status.Deadline, "deleted; waiting for a replacement pod"
+
+	x.State = v1alpha1.ChaosActive
+	x.Hits = 1
+	x.StartedAt = kube.MicroTime(t.now)
+	x.Deadline = t.e.Status.Deadline
+	x.Message = "deleted; waiting for a replacement pod"
 	return nil
 }
 
@@ -118,10 +130,12 @@ func (pk *podKiller) candidates(ctx context.Context, t *run) ([]inventory.Member
 	if err := pk.kube.Get(ctx, types.NamespacedName{Namespace: t.e.Namespace, Name: t.e.Spec.Target.Policy}, &p); err != nil {
 		return nil, client.IgnoreNotFound(err)
 	}
+
 	own, err := inventory.Members(ctx, pk.kube, &p)
 	if err != nil {
 		return nil, err
 	}
+
 	// Creation times come from the API server's clock, in whole seconds.
 	since := t.deadline().Add(-t.e.Spec.Duration.Duration - faultspec.StartAllowance).Truncate(time.Second)
 	return slices.DeleteFunc(own, func(m inventory.Member) bool {
@@ -137,10 +151,17 @@ func (t *run) awaitReplacement(x *v1alpha1.ChaosTargetStatus, heirs []inventory.
 	switch i := inventory.Replacement(x, heirs); {
 	case i >= 0:
 		heir := heirs[i].Pod
-		x.State, x.Reason, x.Recovered, x.EndedAt, x.Replacement = v1alpha1.ChaosEnded, reasonReplaced, true, kube.MicroTime(t.now), string(heir.UID)
-		x.Message = fmt.Sprintf("replacement pod %q on node %q was ready after %v", heir.Name, heir.Spec.NodeName, t.now.Sub(kube.TimeOf(x.StartedAt)).Round(time.Second))
+		x.State = v1alpha1.ChaosEnded
+		x.Reason = reasonReplaced
+		x.Recovered = true
+		x.EndedAt = kube.MicroTime(t.now)
+		x.Replacement = string(heir.UID)
+		x.Message = fmt.Sprintf("replacement pod %q on node %q was ready after %v", heir.Name, heir.Spec.NodeName,
+			t.now.Sub(kube.TimeOf(x.StartedAt)).Round(time.Second))
 	case t.stopRequested() || t.past(0):
-		x.State, x.Reason, x.EndedAt = v1alpha1.ChaosEnded, reasonNotReplaced, kube.MicroTime(t.now)
+		x.State = v1alpha1.ChaosEnded
+		x.Reason = reasonNotReplaced
+		x.EndedAt = kube.MicroTime(t.now)
 		x.Message = "deleted; no replacement pod became ready"
 	}
 }
@@ -148,7 +169,8 @@ func (t *run) awaitReplacement(x *v1alpha1.ChaosTargetStatus, heirs []inventory.
 // updatePodStatus derives the status of a podKill experiment from its targets.
 func (t *run) updatePodStatus() {
 	st := &t.e.Status
-	st.ObservedGeneration, st.Hits = t.e.Generation, 0
+	st.ObservedGeneration = t.e.Generation
+	st.Hits = 0
 	var waiting, missing, failed []string
 	for i := range st.Targets {
 		x := &st.Targets[i]
@@ -156,6 +178,7 @@ func (t *run) updatePodStatus() {
 		if st.StartedAt == nil {
 			st.StartedAt = x.StartedAt
 		}
+
 		switch {
 		case x.State == v1alpha1.ChaosActive:
 			waiting = append(waiting, x.Pod)
@@ -165,6 +188,7 @@ func (t *run) updatePodStatus() {
 			missing = append(missing, x.Pod)
 		}
 	}
+
 	if st.Hits > 0 {
 		t.set(v1alpha1.EffectObserved, metav1.ConditionTrue, "Deleted", fmt.Sprintf("%d pods were deleted", st.Hits))
 	}
@@ -173,13 +197,16 @@ func (t *run) updatePodStatus() {
 		t.setActive(metav1.ConditionTrue, reasonInForce, "waiting for replacement pods for "+strings.Join(kube.ClipList(waiting, 8), ", "))
 		return
 	}
+
 	st.EndedAt = kube.MicroTime(t.now)
 	switch {
 	case len(missing) > 0:
-		t.set(v1alpha1.RecoveryVerified, metav1.ConditionFalse, "NotReplaced", "no replacement pod became ready for "+strings.Join(kube.ClipList(missing, 8), ", "))
+		t.set(v1alpha1.RecoveryVerified, metav1.ConditionFalse, "NotReplaced",
+			"no replacement pod became ready for "+strings.Join(kube.ClipList(missing, 8), ", "))
 	case st.Hits > 0:
 		t.set(v1alpha1.RecoveryVerified, metav1.ConditionTrue, "Replaced", fmt.Sprintf("%d replacement pods are ready", st.Hits))
 	}
+
 	switch {
 	case t.stopRequested():
 		st.Phase = v1alpha1.ExperimentAborted

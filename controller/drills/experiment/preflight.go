@@ -16,7 +16,9 @@ import (
 // laterBudget omits what will have passed when a run starts: the kill switch, other experiments and maintenance.
 type laterBudget struct{ Budget }
 
-func (laterBudget) CheckLimits(context.Context, client.Reader, *v1alpha1.ChaosExperiment, *v1alpha1.DatabasePolicy) (*kube.Rejection, error) {
+func (laterBudget) CheckLimits(
+	context.Context, client.Reader, *v1alpha1.ChaosExperiment, *v1alpha1.DatabasePolicy,
+) (*kube.Rejection, error) {
 	return nil, nil
 }
 

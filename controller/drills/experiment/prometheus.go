@@ -34,6 +34,7 @@ func NewQuerier(url, tokenFile, caFile string) (Querier, error) {
 	if url == "" {
 		return nil, nil
 	}
+
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSHandshakeTimeout: kube.RequestTimeout, IdleConnTimeout: time.Minute}
 	if caFile != "" {
 		pem, err := os.ReadFile(caFile)
@@ -46,11 +47,13 @@ func NewQuerier(url, tokenFile, caFile string) (Querier, error) {
 		}
 		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots}
 	}
+
 	c, err := api.NewClient(api.Config{Address: url, RoundTripper: withToken{transport, tokenFile}})
 	if err != nil {
 		//lint:ignore ST1005 Prometheus is a proper name.
 		return nil, fmt.Errorf("Prometheus at %q: %w", url, err)
 	}
+
 	prometheus := promv1.NewAPI(c)
 	return func(ctx context.Context, query string) (float64, error) {
 		v, _, _, err := prometheus.Query(ctx, query, time.Time{}) // evaluated at the server's current time
@@ -99,7 +102,8 @@ func (w withToken) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // queryAll runs the queries concurrently, because lease renewals wait for them.
 func queryAll(ctx context.Context, prometheus Querier, all []v1alpha1.MetricGuard) ([]float64, []error) {
-	values, errs := make([]float64, len(all)), make([]error, len(all))
+	values := make([]float64, len(all))
+	errs := make([]error, len(all))
 	ctx, cancel := context.WithTimeout(ctx, renewEvery/2)
 	defer cancel()
 	kube.Parallelize(len(all), func(i int) { values[i], errs[i] = prometheus(ctx, all[i].Query) })
@@ -164,6 +168,7 @@ func (pl *Planner) setMetrics(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 	if kind, _ := faultspec.Of(&e.Spec.Fault); !hasDuration(kind) {
 		return kube.Reject("InvalidGuard", "%s completes immediately, so a metric cannot stop it: remove spec.metrics", kind)
 	}
+
 	values, errs := queryAll(ctx, pl.prometheus, e.Spec.Metrics)
 	for i := range e.Spec.Metrics {
 		m := &e.Spec.Metrics[i]
@@ -172,8 +177,11 @@ func (pl *Planner) setMetrics(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 			return kube.Reject("InvalidGuard", "metric %q: %s", m.Name, err)
 		}
 		if least := l.window + guardLate; e.Spec.Duration.Duration < least {
-			return kube.Reject("InvalidGuard", "metric %q can never trigger: it needs %v to detect a violation, but the fault lasts only %v", m.Name, least, e.Spec.Duration.Duration)
+			return kube.Reject("InvalidGuard",
+				"metric %q can never trigger: it needs %v to detect a violation, but the fault lasts only %v", m.Name, least,
+				e.Spec.Duration.Duration)
 		}
+
 		switch {
 		case errs[i] != nil:
 			return kube.RejectTransient("NotMeasured", "failed to query metric %q: %s", m.Name, errs[i])
@@ -197,7 +205,8 @@ func (gm *guardMonitor) watchMetrics(ctx context.Context, t *run, heard map[stri
 	}
 	values, errs := queryAll(ctx, gm.prometheus, t.e.Spec.Metrics[:n])
 	for i := range n {
-		m, about := &st.Metrics[i], "metric "+strconv.Quote(st.Metrics[i].Name)
+		m := &st.Metrics[i]
+		about := "metric " + strconv.Quote(st.Metrics[i].Name)
 		if _, seen := heard[about]; !seen {
 			heard[about] = t.now
 		}

@@ -129,7 +129,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		return r.reporter.ReportExperiment(ctx, &e)
 	case lifecycle.Admitted(&e):
 		if message := lifecycle.Forged(&e); message != "" {
-			return 0, r.close(ctx, &e, v1alpha1.ExperimentFailed, kube.Reject(lifecycle.ReasonForged, "the status was not written by a Mooring controller and is ignored: %s", message))
+			return 0, r.close(ctx, &e, v1alpha1.ExperimentFailed,
+				kube.Reject(lifecycle.ReasonForged, "the status was not written by a Mooring controller and is ignored: %s", message))
 		}
 		return r.follow(ctx, &e, false)
 	}
@@ -219,15 +220,19 @@ func (r *Reconciler) rejectOrWait(ctx context.Context, e *v1alpha1.ChaosExperime
 		}
 		maxWait = max(maxWait, t)
 	}
+
 	if maxWait > 0 && meta.FindStatusCondition(e.Status.Conditions, v1alpha1.CanaryReady) != nil {
 		maxWait += faultspec.CanaryStartWithin // the wait for the canary does not use up the starting deadline
 	}
+
 	waited := r.term.Waited(r.term.WaitingSince(e))
 	if waited >= maxWait {
 		return 0, r.close(ctx, e, v1alpha1.ExperimentRefused, no)
 	}
+
 	after := e.DeepCopy()
-	after.Status.ObservedGeneration, after.Status.Phase = e.Generation, v1alpha1.ExperimentPending
+	after.Status.ObservedGeneration = e.Generation
+	after.Status.Phase = v1alpha1.ExperimentPending
 	r.requesters.Attribute(ctx, after)
 	c := kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionFalse, e.Generation, no.Reason, no.Message)
 	c.LastTransitionTime = metav1.NewTime(r.now())
@@ -239,31 +244,42 @@ func (r *Reconciler) rejectOrWait(ctx context.Context, e *v1alpha1.ChaosExperime
 // postpone keeps an experiment pending without a place in the queue.
 func (r *Reconciler) postpone(ctx context.Context, e *v1alpha1.ChaosExperiment, reason, message string) error {
 	after := e.DeepCopy()
-	after.Status.ObservedGeneration, after.Status.Phase = e.Generation, v1alpha1.ExperimentPending
+	after.Status.ObservedGeneration = e.Generation
+	after.Status.Phase = v1alpha1.ExperimentPending
 	r.requesters.Attribute(ctx, after)
 	meta.RemoveStatusCondition(&after.Status.Conditions, v1alpha1.CanaryReady)
-	meta.SetStatusCondition(&after.Status.Conditions, kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionUnknown, e.Generation, reason, message))
+	meta.SetStatusCondition(&after.Status.Conditions,
+		kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionUnknown, e.Generation, reason, message))
 	return r.update(ctx, e, after)
 }
 
 // close ends an experiment that has not started.
 func (r *Reconciler) close(ctx context.Context, e *v1alpha1.ChaosExperiment, phase v1alpha1.ExperimentPhase, why *kube.Rejection) error {
 	after := e.DeepCopy()
-	after.Status.ObservedGeneration, after.Status.Phase = e.Generation, phase
+	after.Status.ObservedGeneration = e.Generation
+	after.Status.Phase = phase
 	meta.RemoveStatusCondition(&after.Status.Conditions, v1alpha1.CanaryReady)
-	meta.SetStatusCondition(&after.Status.Conditions, kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionFalse, e.Generation, why.Reason, why.Message))
+	meta.SetStatusCondition(&after.Status.Conditions,
+		kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionFalse, e.Generation, why.Reason, why.Message))
 	if err := r.update(ctx, e, after); err != nil {
 		return err
 	}
+
 	r.kube.Events.Eventf(e, nil, corev1.EventTypeWarning, why.Reason, string(phase), "%s", kube.Clip(why.Message))
-	r.log.Info("experiment not started", "component", "chaos", "experiment", e.Namespace+"/"+e.Name, "phase", string(phase), "reason", why.Reason, "message", why.Message)
+	r.log.Info("experiment not started", "component", "chaos", "experiment", e.Namespace+"/"+e.Name, "phase", string(phase), "reason",
+		why.Reason, "message", why.Message)
 	return r.removeFinalizer(ctx, e)
 }
 
 func (r *Reconciler) dryRunDone(ctx context.Context, e *v1alpha1.ChaosExperiment, p *resolution) error {
 	after := e.DeepCopy()
 	st := &after.Status
-	st.ObservedGeneration, st.Phase, st.Fault, st.Targets, st.Guards, st.Metrics = e.Generation, v1alpha1.ExperimentDryRun, p.fault, p.targets, p.guards, p.metrics
+	st.ObservedGeneration = e.Generation
+	st.Phase = v1alpha1.ExperimentDryRun
+	st.Fault = p.fault
+	st.Targets = p.targets
+	st.Guards = p.guards
+	st.Metrics = p.metrics
 	meta.SetStatusCondition(&st.Conditions, kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionTrue, e.Generation, "DryRun",
 		p.withWarnings(fmt.Sprintf("dry run: %d targets were checked and planned; nothing was changed", len(p.targets)))))
 	return r.update(ctx, e, after)
@@ -280,8 +296,10 @@ func (r *Reconciler) unchanged(p *resolution) disruption.Resolver {
 			return nil, no, err
 		}
 		if !slices.EqualFunc(p.targets, now.targets, sameTarget) {
-			return nil, kube.RejectTransient("TargetsChanged", "the targets changed during the checks: an instance changed its role or its pod was recreated"), nil
+			return nil, kube.RejectTransient("TargetsChanged",
+				"the targets changed during the checks: an instance changed its role or its pod was recreated"), nil
 		}
+
 		p.Claim = now.Claim // record the members as they are at admission
 		return &p.Claim, nil, nil
 	}
@@ -292,19 +310,27 @@ func (r *Reconciler) record(ctx context.Context, e *v1alpha1.ChaosExperiment, p 
 	if err := r.addFinalizer(ctx, e); err != nil {
 		return err
 	}
+
 	after := e.DeepCopy()
 	st := &after.Status
-	st.ObservedGeneration, st.Phase, st.Fault, st.Targets, st.Guards, st.Metrics = e.Generation, v1alpha1.ExperimentPending, p.fault, p.targets, p.guards, p.metrics
+	st.ObservedGeneration = e.Generation
+	st.Phase = v1alpha1.ExperimentPending
+	st.Fault = p.fault
+	st.Targets = p.targets
+	st.Guards = p.guards
+	st.Metrics = p.metrics
 	r.requesters.Attribute(ctx, after)
 	for i := range st.Targets {
 		st.Targets[i].FaultUID = lifecycle.FaultUID(e.UID, st.Targets[i].UID)
 	}
+
 	if stoppable(e) {
 		st.Members = p.MemberStatuses()
 	}
 	if e.Spec.Canary != nil {
 		r.setCondition(after, v1alpha1.CanaryReady, metav1.ConditionTrue, "Writing", "the canary has measured its baseline")
 	}
+
 	st.Deadline = kube.MicroTime(r.now().Add(e.Spec.Duration.Duration + faultspec.StartAllowance))
 	meta.SetStatusCondition(&st.Conditions, kube.Condition(v1alpha1.TargetsResolved, metav1.ConditionTrue, e.Generation, "Resolved",
 		p.withWarnings(fmt.Sprintf("%d targets were selected and checked", len(st.Targets)))))
@@ -322,17 +348,23 @@ func (r *Reconciler) follow(ctx context.Context, e *v1alpha1.ChaosExperiment, ad
 	if e.Spec.Fault.PodKill != nil {
 		return r.followPods(ctx, e, admittedNow)
 	}
+
 	t := r.newRun(e, admittedNow)
 	n := len(e.Status.Targets)
-	t.seen, t.silent, t.failed = make([]fleet.Status, n), make([]error, n), make([]error, n)
+	t.seen = make([]fleet.Status, n)
+	t.silent = make([]error, n)
+	t.failed = make([]error, n)
 	r.injector.observeAll(t)
 	if !t.ending() && r.injector.resumeAll(ctx, t) {
 		// Write the new UID to the status before its fault starts.
 		if err := r.update(ctx, e, t.e); err != nil {
 			return 0, err
 		}
-		t.before, t.e, t.checked = e.DeepCopy(), e.DeepCopy(), true
+		t.before = e.DeepCopy()
+		t.e = e.DeepCopy()
+		t.checked = true
 	}
+
 	t.failLateStart()
 	r.planner.recheckPending(ctx, t)
 	var unwritten error
@@ -341,22 +373,26 @@ func (r *Reconciler) follow(ctx context.Context, e *v1alpha1.ChaosExperiment, ad
 		// and the next reconciliation finds the same violation.
 		unwritten = r.update(ctx, e, t.e)
 		if unwritten == nil {
-			t.before, t.e = e.DeepCopy(), e.DeepCopy()
+			t.before = e.DeepCopy()
+			t.e = e.DeepCopy()
 			if c := lifecycle.WiderOutage(e); c != nil {
 				r.kube.Events.Eventf(e, nil, corev1.EventTypeWarning, c.Reason, "Stop", "%s", c.Message)
 			}
 		}
 	}
+
 	r.injector.act(ctx, t)
 	if unwritten != nil {
 		r.guards.watchAgain(e)
 		return 0, unwritten
 	}
+
 	r.injector.expireSilent(ctx, t)
 	t.updateStatus(r.halted)
 	if err := r.update(ctx, e, t.e); err != nil {
 		return 0, err
 	}
+
 	r.announce(t, e)
 	if lifecycle.Finished(e.Status.Phase) {
 		r.Forget(e)
@@ -366,7 +402,8 @@ func (r *Reconciler) follow(ctx context.Context, e *v1alpha1.ChaosExperiment, ad
 		r.Forget(e)
 		// All faults have expired. An agent that never returns must not block the deletion of a
 		// namespace.
-		r.log.Warn("experiment released without confirmation from its agents; its faults have expired", "component", "chaos", "experiment", e.Namespace+"/"+e.Name)
+		r.log.Warn("experiment released without confirmation from its agents; its faults have expired", "component", "chaos", "experiment",
+			e.Namespace+"/"+e.Name)
 		return 0, r.removeFinalizer(ctx, e)
 	}
 	return t.next(), nil
@@ -383,6 +420,7 @@ func (r *Reconciler) followPods(ctx context.Context, e *v1alpha1.ChaosExperiment
 	}) {
 		r.planner.recheckPending(ctx, t)
 	}
+
 	for i := range t.targets() {
 		x := &t.targets()[i]
 		if x.State == v1alpha1.ChaosPending && t.blocked != nil && !t.ending() {
@@ -394,6 +432,7 @@ func (r *Reconciler) followPods(ctx context.Context, e *v1alpha1.ChaosExperiment
 				return 0, err
 			}
 		}
+
 		if x.State == v1alpha1.ChaosActive {
 			heirs, err := r.pods.candidates(ctx, t)
 			if err != nil {
@@ -402,10 +441,12 @@ func (r *Reconciler) followPods(ctx context.Context, e *v1alpha1.ChaosExperiment
 			t.awaitReplacement(x, heirs)
 		}
 	}
+
 	t.updatePodStatus()
 	if err := r.update(ctx, e, t.e); err != nil {
 		return 0, err
 	}
+
 	r.announce(t, e)
 	if lifecycle.Finished(e.Status.Phase) {
 		return 0, r.removeFinalizer(ctx, e)
@@ -418,11 +459,13 @@ func (r *Reconciler) announce(t *run, e *v1alpha1.ChaosExperiment) {
 	if t.before.Status.Phase == e.Status.Phase {
 		return
 	}
+
 	kind := corev1.EventTypeNormal
 	cutShort := meta.FindStatusCondition(e.Status.Conditions, v1alpha1.CutShort) != nil && e.Status.Phase == v1alpha1.ExperimentRecovered
 	if e.Status.Phase == v1alpha1.ExperimentFailed || lifecycle.SafetyStop(e) || cutShort {
 		kind = corev1.EventTypeWarning
 	}
+
 	note := e.Status.Fault
 	for _, name := range []string{v1alpha1.FaultActive, v1alpha1.CutShort, v1alpha1.RecoveryVerified} {
 		if c := meta.FindStatusCondition(e.Status.Conditions, name); c != nil {
@@ -452,12 +495,15 @@ func (r *Reconciler) update(ctx context.Context, e, after *v1alpha1.ChaosExperim
 	if e.Spec.Abort {
 		after.Status.AbortedBy = cmp.Or(e.Status.AbortedBy, r.requesters.Aborter(e), requester.Unknown)
 	}
+
 	if err := r.kube.WriteStatus(ctx, e, after); err != nil {
 		return err
 	}
 	if e.Status.Phase != after.Status.Phase {
-		r.log.Info("experiment "+string(after.Status.Phase), "component", "chaos", "experiment", e.Namespace+"/"+e.Name, "fault", after.Status.Fault)
+		r.log.Info("experiment "+string(after.Status.Phase), "component", "chaos", "experiment", e.Namespace+"/"+e.Name, "fault",
+			after.Status.Fault)
 	}
+
 	after.DeepCopyInto(e)
 	return nil
 }

@@ -86,11 +86,13 @@ func (t *run) failLateStart() {
 	if !t.starting() || t.stopRequested() || !t.late(0) {
 		return
 	}
+
 	for i := range t.targets() {
 		// An unreachable agent may have started the fault. Wait until that fault's lease has expired.
 		silent := i < len(t.silent) && t.silent[i] != nil
 		if t.targets()[i].State == v1alpha1.ChaosPending && (!silent || t.late(faultspec.Lease)) {
-			t.setActive(metav1.ConditionFalse, reasonStartFailed, "the controller was replaced before it started the faults, and the start deadline has passed")
+			t.setActive(metav1.ConditionFalse, reasonStartFailed,
+				"the controller was replaced before it started the faults, and the start deadline has passed")
 			return
 		}
 	}
@@ -132,15 +134,19 @@ func (t *run) startError() error {
 			errs = append(errs, fmt.Sprintf("pod %q: %s", t.targets()[i].Pod, fleet.Text(err)))
 		}
 	}
+
 	for i := range t.targets() {
-		if x := &t.targets()[i]; lifecycle.TargetEnded(x) && t.failed[i] == nil && x.Reason != lifecycle.EndDone && x.Reason != lifecycle.EndWithContainer {
+		if x := &t.targets()[i]; lifecycle.TargetEnded(x) && t.failed[i] == nil && x.Reason != lifecycle.EndDone &&
+			x.Reason != lifecycle.EndWithContainer {
 			errs = append(errs, fmt.Sprintf("pod %q: the fault ended immediately (%s)", x.Pod, x.Reason))
 		}
 	}
 	if len(errs) == 0 {
 		return nil
 	}
-	return errors.New("the fault failed to start on some targets and is being stopped on the others: " + strings.Join(kube.ClipList(errs, 8), "; "))
+
+	return errors.New("the fault failed to start on some targets and is being stopped on the others: " +
+		strings.Join(kube.ClipList(errs, 8), "; "))
 }
 
 // next returns the requeue interval.
@@ -151,16 +157,19 @@ func (t *run) next() time.Duration {
 	case t.ending():
 		return time.Second
 	}
+
 	left := t.deadline().Sub(t.now) + 100*time.Millisecond
 	if t.awaited > 0 || t.renewFailed.Load() {
 		return time.Second
 	}
+
 	for i := range t.targets() {
 		if t.targets()[i].State == v1alpha1.ChaosPending {
 			return min(left, time.Second)
 		}
 	}
-	if leased(t.e) || lifecycle.TakesNodeDown(&t.e.Spec.Fault) || len(t.e.Status.Guards)+len(t.e.Status.Metrics)+len(t.e.Status.Members) > 0 {
+	if leased(t.e) || lifecycle.TakesNodeDown(&t.e.Spec.Fault) ||
+		len(t.e.Status.Guards)+len(t.e.Status.Metrics)+len(t.e.Status.Members) > 0 {
 		// The time that this reconciliation has taken must not delay the next renewal.
 		return min(left, max(renewEvery-t.clock().Sub(t.now), time.Second))
 	}
@@ -180,8 +189,11 @@ func (t *run) setActive(s metav1.ConditionStatus, reason, message string) {
 // updateStatus derives the experiment's status from its targets.
 func (t *run) updateStatus(halted func() bool) {
 	st := &t.e.Status
-	st.ObservedGeneration, st.Hits, st.StartedAt = t.e.Generation, 0, nil
-	active, ended := 0, 0
+	st.ObservedGeneration = t.e.Generation
+	st.Hits = 0
+	st.StartedAt = nil
+	active := 0
+	ended := 0
 	for i := range st.Targets {
 		x := &st.Targets[i]
 		st.Hits += x.Hits
@@ -195,9 +207,11 @@ func (t *run) updateStatus(halted func() bool) {
 			active++
 		}
 	}
+
 	if t.before.Status.StartedAt != nil {
 		st.StartedAt = t.before.Status.StartedAt // a resumed fault keeps the original start time
 	}
+
 	t.updateEffect(ended == len(st.Targets) && t.awaited == 0)
 	switch n := len(st.Targets); {
 	case ended == n && t.awaited == 0:
@@ -236,6 +250,7 @@ func (t *run) updateEffect(over bool) {
 	if c != nil && c.Status == metav1.ConditionTrue {
 		return
 	}
+
 	var none []string
 	for i := range t.targets() {
 		if x := &t.targets()[i]; x.Hits == 0 {
@@ -247,6 +262,7 @@ func (t *run) updateEffect(over bool) {
 		t.set(v1alpha1.EffectObserved, metav1.ConditionTrue, "Hits", "the fault had hits on every target")
 		return
 	}
+
 	detail := "the fault has had no hits yet on " + strings.Join(kube.ClipList(none, 8), ", ")
 	if over {
 		detail = "the fault had no hits on " + strings.Join(kube.ClipList(none, 8), ", ") + ": this run is inconclusive"
@@ -273,6 +289,7 @@ func (t *run) recovering() {
 			waits = append(waits, strings.TrimSuffix(fmt.Sprintf("%q: %s", x.Pod, x.Message), ": "))
 		}
 	}
+
 	t.set(v1alpha1.RecoveryVerified, metav1.ConditionFalse, "Recovering", "waiting for "+strings.Join(kube.ClipList(waits, 8), "; "))
 	if !t.startFailed() {
 		t.setActive(metav1.ConditionFalse, "Recovering", "the fault is being stopped")
@@ -289,6 +306,7 @@ func (t *run) finish(halted func() bool) {
 		if x.EndedAt != nil && (st.EndedAt == nil || st.EndedAt.Before(x.EndedAt)) {
 			st.EndedAt = x.EndedAt
 		}
+
 		waited = waited || lifecycle.Resumable(t.e, x.Reason)
 		switch {
 		case x.State == v1alpha1.ChaosFailed: // never started, so there is nothing to roll back
@@ -302,6 +320,7 @@ func (t *run) finish(halted func() bool) {
 		default:
 			dirty = append(dirty, strings.TrimSuffix(fmt.Sprintf("%q: %s", x.Pod, strings.Join(append(x.Residue, x.Message), "; ")), "; "))
 		}
+
 		if x.Reason == lifecycle.EndStopped {
 			stopped = append(stopped, x.Pod)
 		}
@@ -312,25 +331,32 @@ func (t *run) finish(halted func() bool) {
 			reasons = append(reasons, fmt.Sprintf("%q (%s)", x.Pod, x.Reason))
 		}
 	}
+
 	if now := kube.MicroTime(t.clock()); waited || st.EndedAt == nil || now.Before(st.EndedAt) || st.EndedAt.Before(st.StartedAt) {
 		st.EndedAt = now // the report is scheduled from this time, so it must be plausible
 	}
+
 	switch {
 	case len(dirty) > 0:
-		t.set(v1alpha1.RecoveryVerified, metav1.ConditionFalse, "Residue", "the rollback is incomplete: "+strings.Join(kube.ClipList(dirty, 8), "; "))
+		t.set(v1alpha1.RecoveryVerified, metav1.ConditionFalse, "Residue",
+			"the rollback is incomplete: "+strings.Join(kube.ClipList(dirty, 8), "; "))
 	case len(silent) > 0:
-		t.set(v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "AgentSilent", "the rollback could not be confirmed: "+strings.Join(kube.ClipList(silent, 8), "; "))
+		t.set(v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "AgentSilent",
+			"the rollback could not be confirmed: "+strings.Join(kube.ClipList(silent, 8), "; "))
 	case len(unknown) > 0:
 		t.set(v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "AgentRestarted",
-			"the fault ended, but the rollback was not verified: the agents of "+strings.Join(kube.ClipList(unknown, 8), ", ")+" restarted and have no record of it")
+			"the fault ended, but the rollback was not verified: the agents of "+strings.Join(kube.ClipList(unknown, 8), ", ")+
+				" restarted and have no record of it")
 	case len(done) > 0:
 		t.set(v1alpha1.RecoveryVerified, metav1.ConditionUnknown, "NotRecoverable",
 			"completed on "+strings.Join(kube.ClipList(done, 8), ", ")+"; this fault cannot be rolled back and leaves nothing to clean up")
 	case t.e.Spec.Fault.CustomCommand != nil:
-		t.set(v1alpha1.RecoveryVerified, metav1.ConditionTrue, "Reverted", "the revert command succeeded on every target; Mooring cannot verify what the commands changed")
+		t.set(v1alpha1.RecoveryVerified, metav1.ConditionTrue, "Reverted",
+			"the revert command succeeded on every target; Mooring cannot verify what the commands changed")
 	default:
 		t.set(v1alpha1.RecoveryVerified, metav1.ConditionTrue, "Verified", "all changes were rolled back and verified on every target")
 	}
+
 	failed := t.startFailed()
 	aborted := t.stopRequested() || len(stopped) > 0 && halted()
 	switch {
@@ -355,15 +381,18 @@ func (t *run) finish(halted func() bool) {
 		return
 	case len(stopped) > 0:
 		st.Phase = v1alpha1.ExperimentFailed
-		t.setActive(metav1.ConditionFalse, "StoppedOnNode", "the fault was stopped directly on the node of "+strings.Join(kube.ClipList(stopped, 8), ", "))
+		t.setActive(metav1.ConditionFalse, "StoppedOnNode",
+			"the fault was stopped directly on the node of "+strings.Join(kube.ClipList(stopped, 8), ", "))
 		return
 	case len(early) > 0:
 		st.Phase = v1alpha1.ExperimentFailed
-		t.setActive(metav1.ConditionFalse, "EndedEarly", "the fault ended before its requested duration on "+strings.Join(kube.ClipList(early, 8), ", "))
+		t.setActive(metav1.ConditionFalse, "EndedEarly",
+			"the fault ended before its requested duration on "+strings.Join(kube.ClipList(early, 8), ", "))
 		return
 	default:
 		st.Phase = v1alpha1.ExperimentRecovered
 	}
+
 	if !failed {
 		t.setActive(metav1.ConditionFalse, reasonOver, "the fault ended on "+strings.Join(kube.ClipList(reasons, 8), ", "))
 	}

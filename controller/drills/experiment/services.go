@@ -42,16 +42,19 @@ func (pl *Planner) instanceAddresses(
 	if len(addresses) == 0 {
 		return nil, nil
 	}
+
 	var list corev1.PodList
 	if err := pl.kube.List(ctx, &list, client.InNamespace(m.Pod.Namespace), kube.NoCopy); err != nil {
 		return nil, fmt.Errorf("list pods: %w", err)
 	}
+
 	var pods []*corev1.Pod
 	for i := range list.Items {
 		if !kube.PodTerminated(&list.Items[i]) {
 			pods = append(pods, &list.Items[i])
 		}
 	}
+
 	services, err := pl.listServices(ctx, m.Pod.Namespace)
 	for i := range services {
 		backends := selectedBy(&services[i], pods)

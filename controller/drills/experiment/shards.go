@@ -21,10 +21,13 @@ func canaryShard(
 	if e.Spec.Canary == nil || operators.TopologyOf(state.Engine(p.Spec.Engine)) != "" {
 		return "", nil
 	}
-	first, op := targets[0], operators.Of(targets[0].Pod)
+
+	first := targets[0]
+	op := operators.Of(targets[0].Pod)
 	if first.Shard == "" {
 		all = first.Copies(all) // the canary can tell clusters apart without shards
 	}
+
 	shards, _ := inventory.ByShard(all)
 	sharded := len(shards) > 1 || op.Topology == operators.Sharded || op.ShardLabel != ""
 	otherCluster := func(m inventory.Member) bool { return m.Cluster != first.Cluster }

@@ -50,18 +50,22 @@ func (pl *Planner) boundaryOf(ctx context.Context, e *v1alpha1.ChaosExperiment) 
 	if otherSites(e) == "" {
 		return nil, nil
 	}
+
 	b := &siteBoundary{site: *e.Spec.Target.Site, peers: otherSites(e), inside: map[string]bool{}}
 	var nodes corev1.NodeList
 	if err := pl.kube.Live.List(ctx, &nodes); err != nil { // the cache has no addresses
 		return nil, fmt.Errorf("list nodes: %w", err)
 	}
+
 	for i := range nodes.Items {
 		b.inside[nodes.Items[i].Name] = nodes.Items[i].Labels[b.site.Key()] == b.site.Value
 	}
+
 	var list corev1.PodList
 	if err := pl.kube.List(ctx, &list, kube.NoCopy); err != nil {
 		return nil, fmt.Errorf("list pods: %w", err)
 	}
+
 	var running []*corev1.Pod
 	for i := range list.Items {
 		if pod := &list.Items[i]; pod.Spec.NodeName != "" && !kube.PodTerminated(pod) {
@@ -71,9 +75,11 @@ func (pl *Planner) boundaryOf(ctx context.Context, e *v1alpha1.ChaosExperiment) 
 			}
 		}
 	}
+
 	if b.peers == v1alpha1.SitePeersAll {
 		b.networks = b.outsideNetworks(nodes.Items, running)
 	}
+
 	var err error
 	b.services, err = pl.listServices(ctx, e.Namespace)
 	return b, err
@@ -96,6 +102,7 @@ func (b *siteBoundary) outsideNetworks(nodes []corev1.Node, pods []*corev1.Pod) 
 	for _, pod := range pods {
 		add(pod.Spec.NodeName, kube.AllPodIPs(pod)...)
 	}
+
 	var cidrs []netip.Prefix
 	for i := range nodes {
 		node := &nodes[i]
@@ -104,12 +111,15 @@ func (b *siteBoundary) outsideNetworks(nodes []corev1.Node, pods []*corev1.Pod) 
 				add(node.Name, a.Address)
 			}
 		}
+
 		for _, text := range node.Spec.PodCIDRs {
 			if p, err := netip.ParsePrefix(text); err == nil && !b.inside[node.Name] && !slices.ContainsFunc(inside, p.Contains) {
-				cidrs, networks = append(cidrs, p), append(networks, p.String())
+				cidrs = append(cidrs, p)
+				networks = append(networks, p.String())
 			}
 		}
 	}
+
 	for _, a := range outside {
 		if !slices.ContainsFunc(cidrs, func(p netip.Prefix) bool { return p.Contains(a) }) {
 			networks = append(networks, a.String())
@@ -120,7 +130,8 @@ func (b *siteBoundary) outsideNetworks(nodes []corev1.Node, pods []*corev1.Pod) 
 
 // peersOf returns the addresses through which a target in the site reaches its peers outside.
 func (b *siteBoundary) peersOf(m inventory.Member, own []inventory.Member) ([]string, *kube.Rejection) {
-	peers, candidates := slices.Clone(b.networks), b.pods
+	peers := slices.Clone(b.networks)
+	candidates := b.pods
 	if b.peers == v1alpha1.SitePeersInstances {
 		candidates = clusterPods(m, own)
 		for _, pod := range candidates {

@@ -16,7 +16,8 @@ import (
 const (
 	reasonScheduled = "Scheduled"
 	// An experiment lets others with the same start time go first for at most maxYield, and checks every yieldInterval.
-	maxYield, yieldInterval = 30 * time.Second, 100 * time.Millisecond
+	maxYield      = 30 * time.Second
+	yieldInterval = 100 * time.Millisecond
 )
 
 // awaitStartTime keeps an experiment pending until its start time. A problem is only a warning until then, because

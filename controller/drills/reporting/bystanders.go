@@ -20,10 +20,13 @@ import (
 const maxBystanders = 64
 
 // bystanders returns the other members of the targets' database clusters, including replacements on other nodes.
-func (r *Reporter) bystanders(ctx context.Context, e *v1alpha1.ChaosExperiment, from, to time.Time, peers []string) ([]report.Bystander, error) {
+func (r *Reporter) bystanders(
+	ctx context.Context, e *v1alpha1.ChaosExperiment, from, to time.Time, peers []string,
+) ([]report.Bystander, error) {
 	if from.IsZero() {
 		return nil, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout/3) // leave the remaining time for the targets
 	defer cancel()
 	var out []report.Bystander
@@ -35,13 +38,16 @@ func (r *Reporter) bystanders(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 		}
 		return out, nil
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("read policy of the targets: %w", err)
 	}
+
 	own, err := inventory.Members(ctx, r.kube, &p)
 	if err != nil {
 		return nil, err
 	}
+
 	r.inventory.AddProbeResults(&p, own)
 	type request struct {
 		index    int
@@ -56,6 +62,7 @@ func (r *Reporter) bystanders(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 		if !slices.ContainsFunc(e.Status.Targets, of) || slices.ContainsFunc(e.Status.Targets, itself) {
 			continue
 		}
+
 		b := report.Bystander{Pod: m.Pod.Name, Node: m.Pod.Spec.NodeName, Cluster: m.Cluster, Shard: m.Shard, UID: string(m.Pod.UID)}
 		if in, no := r.inventory.InstanceOf(&p, m); no != nil {
 			b.Missing = no.Message
@@ -66,6 +73,7 @@ func (r *Reporter) bystanders(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 		}
 		out = append(out, b)
 	}
+
 	// Ask the nodes concurrently, so that an agent that hangs does not use up the time of the others.
 	var nodes sync.WaitGroup
 	for node, requests := range byNode {
@@ -75,6 +83,7 @@ func (r *Reporter) bystanders(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 			}
 		})
 	}
+
 	nodes.Wait()
 	return out, nil
 }
@@ -88,6 +97,7 @@ func targetedShardsFirst(e *v1alpha1.ChaosExperiment, all []inventory.Member) []
 			recorded[x.Pod] = x.Shard
 		}
 	}
+
 	var copies, others []inventory.Member
 	for _, m := range all {
 		m.Shard = cmp.Or(recorded[m.Pod.Name], m.Shard)

@@ -54,7 +54,10 @@ func (a *slowAgents) History(ctx context.Context, node string, r *agentpb.Histor
 }
 
 func TestOnlyTheMembersOfAHungAgentLackMeasurements(t *testing.T) {
-	const nodes, members = 8, 48
+	const (
+		nodes   = 8
+		members = 48
+	)
 	for name, hung := range map[string]string{"one agent hangs": "n0", "all agents reply": ""} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -41,7 +41,10 @@ const (
 )
 
 // agentPoll and verdictPoll are the intervals at which a report checks for a missing agent or verdict.
-const agentPoll, verdictPoll = 5 * time.Second, time.Minute
+const (
+	agentPoll   = 5 * time.Second
+	verdictPoll = time.Minute
+)
 
 // errSlowAgent postpones a report. A stored report is final, so it would lack the agent's measurements for good.
 var errSlowAgent = errors.New(inventory.HistoryTimedOut)
@@ -109,7 +112,8 @@ func (r *Reporter) Pending(o client.Object) bool {
 // lacksReport reports whether an experiment ran and ended, but its report is missing from the ConfigMap
 // or the archive.
 func (r *Reporter) lacksReport(e *v1alpha1.ChaosExperiment) bool {
-	return r.incomplete(e.Status.Report, e.Status.ReportURL) && e.Status.EndedAt != nil && lifecycle.Admitted(e) && lifecycle.Forged(e) == ""
+	return r.incomplete(e.Status.Report, e.Status.ReportURL) && e.Status.EndedAt != nil && lifecycle.Admitted(e) &&
+		lifecycle.Forged(e) == ""
 }
 
 // ReportExperiment creates the report of a finished experiment once the databases have had time to recover, and
@@ -118,6 +122,7 @@ func (r *Reporter) ReportExperiment(ctx context.Context, e *v1alpha1.ChaosExperi
 	if !r.lacksReport(e) || e.DeletionTimestamp != nil {
 		return 0, nil
 	}
+
 	_, _, after := report.Window(e)
 	late := r.now().Sub(e.Status.EndedAt.Add(after))
 	canary := faultspec.CanaryResultWithin(e.Spec.Canary)
@@ -132,6 +137,7 @@ func (r *Reporter) ReportExperiment(ctx context.Context, e *v1alpha1.ChaosExperi
 	case late < agentWait && r.awaitsAgent(e):
 		return agentPoll, nil
 	}
+
 	// Create one report at a time to limit memory. Do not wait for the lock, because this worker may be
 	// needed to start an experiment.
 	if !r.mu.TryLock() {
@@ -141,6 +147,7 @@ func (r *Reporter) ReportExperiment(ctx context.Context, e *v1alpha1.ChaosExperi
 	if rest := r.files.backoff(r.now()); rest > 0 && e.Status.Report != "" {
 		return rest, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 2*reportTimeout)
 	defer cancel()
 	p, err := r.packed(ctx, e)
@@ -150,6 +157,7 @@ func (r *Reporter) ReportExperiment(ctx context.Context, e *v1alpha1.ChaosExperi
 	if err != nil {
 		return 0, err
 	}
+
 	stored := e.DeepCopy()
 	again, err := r.storeConfigMap(ctx, stored, &stored.Status.Report, p.fits)
 	if err != nil {
@@ -161,6 +169,7 @@ func (r *Reporter) ReportExperiment(ctx context.Context, e *v1alpha1.ChaosExperi
 	if later := r.storeFiles(ctx, stored, &stored.Status.ReportURL, p.whole); again == 0 || later > 0 && later < again {
 		again = later
 	}
+
 	if !equality.Semantic.DeepEqual(e.Status, stored.Status) {
 		if err := r.kube.WriteStatus(ctx, e, stored); err != nil {
 			return 0, err
@@ -181,24 +190,29 @@ func (r *Reporter) ReportWorkflow(ctx context.Context, w *v1alpha1.ChaosWorkflow
 			ended = at
 		}
 	}
+
 	late := r.now().Sub(ended)
 	if !r.incomplete(w.Status.Report, w.Status.ReportURL) || ended.IsZero() || late > reportUntil {
 		return 0, nil
 	}
+
 	all, err := lifecycle.ExperimentsOf(ctx, r.kube.Current(), w)
 	if err != nil {
 		return 0, err
 	}
+
 	own := map[string]*v1alpha1.ChaosExperiment{}
 	for i := range all {
 		e := &all[i]
 		own[e.Name] = e
 		within := faultspec.VerdictWithin + faultspec.CanaryResultWithin(e.Spec.Canary)
 		// An aborted or failed workflow has not waited for its verdicts, so wait here.
-		if (e.Status.EndedAt != nil || !lifecycle.Finished(e.Status.Phase)) && lifecycle.Admitted(e) && e.Status.Verdict == nil && late < within {
+		if (e.Status.EndedAt != nil || !lifecycle.Finished(e.Status.Phase)) && lifecycle.Admitted(e) && e.Status.Verdict == nil &&
+			late < within {
 			return verdictPoll, nil
 		}
 	}
+
 	if !r.mu.TryLock() {
 		return time.Second, nil
 	}
@@ -207,6 +221,7 @@ func (r *Reporter) ReportWorkflow(ctx context.Context, w *v1alpha1.ChaosWorkflow
 	if err != nil {
 		return 0, fmt.Errorf("create report: %w", err)
 	}
+
 	after := w.DeepCopy()
 	again, err := r.storeConfigMap(ctx, after, &after.Status.Report, data)
 	if err != nil {
@@ -226,6 +241,7 @@ func (r *Reporter) packed(ctx context.Context, e *v1alpha1.ChaosExperiment) (*pa
 	if p := r.files.unstored[e.UID]; p != nil {
 		return p, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	from, to, _ := report.Window(e)
@@ -233,11 +249,14 @@ func (r *Reporter) packed(ctx context.Context, e *v1alpha1.ChaosExperiment) (*pa
 	if err != nil {
 		return nil, err
 	}
-	reach, peers := report.Reach(e, beside), r.inventory.PolicyAddresses(ctx, e.Namespace, e.Spec.Target.Policy)
+
+	reach := report.Reach(e, beside)
+	peers := r.inventory.PolicyAddresses(ctx, e.Namespace, e.Spec.Target.Policy)
 	others, err := r.bystanders(ctx, e, reach, to, peers)
 	if err != nil {
 		return nil, err
 	}
+
 	slow := slices.ContainsFunc(others, func(b report.Bystander) bool { return b.Missing == inventory.HistoryTimedOut })
 	history := func(x *v1alpha1.ChaosTargetStatus, from time.Time) report.Memory {
 		m := r.inventory.History(ctx, x.Node, x.Instance, from, to, peers...)
@@ -258,10 +277,12 @@ func (r *Reporter) packed(ctx context.Context, e *v1alpha1.ChaosExperiment) (*pa
 	if slow && r.awaitsSlowAgent(e) {
 		return nil, errSlowAgent
 	}
+
 	whole, fits, err := made.Pack(r.pages.Experiment)
 	if err != nil {
 		return nil, fmt.Errorf("create report: %w", err)
 	}
+
 	p := &packedReport{made: r.now(), whole: whole, fits: fits, verdict: made.Status()}
 	r.files.retain(e.UID, p)
 	return p, nil
@@ -273,17 +294,20 @@ func (r *Reporter) overlapping(ctx context.Context, e *v1alpha1.ChaosExperiment)
 	if err := r.kube.List(ctx, &all, client.InNamespace(e.Namespace), kube.NoCopy); err != nil {
 		return nil, fmt.Errorf("list experiments: %w", err)
 	}
+
 	var out []report.Other
 	for i := range all.Items {
 		o := &all.Items[i]
 		meets := func(x v1alpha1.ChaosTargetStatus) bool {
 			return slices.ContainsFunc(e.Status.Targets, func(t v1alpha1.ChaosTargetStatus) bool {
-				return o.Spec.Target.Policy == e.Spec.Target.Policy && x.Cluster == t.Cluster || lifecycle.NodeFault(&o.Spec.Fault) && x.Node == t.Node
+				return o.Spec.Target.Policy == e.Spec.Target.Policy && x.Cluster == t.Cluster ||
+					lifecycle.NodeFault(&o.Spec.Fault) && x.Node == t.Node
 			})
 		}
 		if o.UID == e.UID || o.Status.StartedAt == nil || !slices.ContainsFunc(o.Status.Targets, meets) {
 			continue
 		}
+
 		x := report.Other{Name: o.Name, From: kube.TimeOf(o.Status.StartedAt), To: r.now()}
 		if o.Status.EndedAt != nil {
 			x.To = kube.TimeOf(o.Status.EndedAt)

@@ -45,11 +45,13 @@ func TestNameOfAReport(t *testing.T) {
 }
 
 func TestFilesHoldWhatAConfigMapHasNoRoomFor(t *testing.T) {
-	dir, now := t.TempDir(), time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	dir := t.TempDir()
+	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	to, err := archive.Open(dir)
 	require.NoError(t, err)
 	e := fixture.Experiment(now)
-	e.Status.Phase, e.Status.EndedAt = v1alpha1.ExperimentRecovered, kube.MicroTime(now.Add(-10*time.Minute))
+	e.Status.Phase = v1alpha1.ExperimentRecovered
+	e.Status.EndedAt = kube.MicroTime(now.Add(-10 * time.Minute))
 	e.Status.Targets = []v1alpha1.ChaosTargetStatus{{Pod: "pg-1", UID: "pod", FaultUID: lifecycle.FaultUID(e.UID, "pod")}}
 	c := fixture.Client(e)
 	r := New(c, nil, nil, Pages{}, to, prometheus.NewRegistry(), slog.New(slog.DiscardHandler), func() time.Time { return now })

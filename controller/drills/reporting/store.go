@@ -82,6 +82,7 @@ func (r *Reporter) storeFiles(ctx context.Context, of client.Object, where *stri
 	if rest := r.files.backoff(r.now()); rest > 0 {
 		return rest
 	}
+
 	soon, cancel := context.WithTimeout(ctx, filesTimeout)
 	defer cancel()
 	name := path.Join(of.GetNamespace(), FolderLabels(of)[folderLabel], reportName(of))
@@ -89,6 +90,7 @@ func (r *Reporter) storeFiles(ctx context.Context, of client.Object, where *stri
 	if err == nil {
 		err = r.writeFile(soon, name+".html", data, report.HTMLKey)
 	}
+
 	url := r.files.archive.URL(name + ".html")
 	switch {
 	case err == nil:
@@ -99,8 +101,10 @@ func (r *Reporter) storeFiles(ctx context.Context, of client.Object, where *stri
 	default:
 		r.files.retryAt = r.now().Add(archiveBackoff)
 		r.unwritten.Inc()
-		r.log.Warn("failed to archive the report, will retry", "component", "chaos", "of", of.GetNamespace()+"/"+of.GetName(), "url", url, "err", err)
-		r.kube.Events.Eventf(of, nil, corev1.EventTypeWarning, "ReportNotWritten", "Report", "%s", kube.Clip("failed to write the report to "+url+" (retrying for up to an hour): "+err.Error()))
+		r.log.Warn("failed to archive the report, will retry", "component", "chaos", "of", of.GetNamespace()+"/"+of.GetName(), "url", url,
+			"err", err)
+		r.kube.Events.Eventf(of, nil, corev1.EventTypeWarning, "ReportNotWritten", "Report", "%s",
+			kube.Clip("failed to write the report to "+url+" (retrying for up to an hour): "+err.Error()))
 		return reportRetry
 	}
 }
@@ -119,14 +123,20 @@ func (r *Reporter) storeConfigMap(ctx context.Context, of client.Object, name *s
 	if *name != "" {
 		return 0, nil
 	}
+
 	immutable := true
 	m := &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: of.GetNamespace(), Name: reportName(of), Labels: map[string]string{"app.kubernetes.io/part-of": "mooring"}},
-		Immutable:  &immutable, BinaryData: data,
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: of.GetNamespace(),
+			Name:      reportName(of),
+			Labels:    map[string]string{"app.kubernetes.io/part-of": "mooring"},
+		},
+		Immutable: &immutable, BinaryData: data,
 	}
 	if err := controllerutil.SetControllerReference(of, m, r.kube.Scheme()); err != nil {
 		return 0, fmt.Errorf("set owner of report: %w", err)
 	}
+
 	err := r.kube.Create(ctx, m)
 	switch {
 	case apierrors.IsAlreadyExists(err): // a previous attempt stored it but did not update the status
@@ -136,13 +146,15 @@ func (r *Reporter) storeConfigMap(ctx context.Context, of client.Object, name *s
 	case err != nil:
 		return 0, fmt.Errorf("store report: %w", err)
 	}
+
 	*name = m.Name
 	return 0, nil
 }
 
 // reportName includes part of the UID, so that a recreated object gets its own report.
 func reportName(of client.Object) string {
-	name, uid := of.GetName(), of.GetUID()
+	name := of.GetName()
+	uid := of.GetUID()
 	return fmt.Sprintf("%s-report-%s", strings.TrimRight(name[:min(200, len(name))], "-."), uid[:min(8, len(uid))])
 }
 

@@ -84,6 +84,7 @@ func (r *Reconciler) Validate(ctx context.Context, s *v1alpha1.ChaosSchedule) (*
 	if _, _, err := dueTime(s, r.now()); err != nil {
 		return kube.Reject(reasonBadSchedule, "%s", err), nil
 	}
+
 	length, err := r.lengthOf(ctx, s)
 	if err != nil {
 		return nil, err
@@ -128,7 +129,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		status = metav1.ConditionFalse
 	}
 	was := meta.FindStatusCondition(before.Status.Conditions, v1alpha1.Scheduled)
-	meta.SetStatusCondition(&s.Status.Conditions, kube.Condition(v1alpha1.Scheduled, status, s.Generation, why.Reason, kube.Clip(why.Message)))
+	meta.SetStatusCondition(&s.Status.Conditions,
+		kube.Condition(v1alpha1.Scheduled, status, s.Generation, why.Reason, kube.Clip(why.Message)))
 	if status == metav1.ConditionFalse && (was == nil || was.Reason != why.Reason) {
 		r.kube.Events.Eventf(&s, nil, corev1.EventTypeWarning, why.Reason, v1alpha1.Scheduled, "%s", kube.Clip(why.Message))
 	}
@@ -153,6 +155,7 @@ func (r *Reconciler) startDue(ctx context.Context, s *v1alpha1.ChaosSchedule, ow
 		s.Status.NextTime = nil
 		return 0, kube.Reject(reasonBadSchedule, "%s", err)
 	}
+
 	s.Status.NextTime = &metav1.Time{Time: next}
 	after := next.Sub(now)
 	waits := kube.Reject(reasonWaiting, "the next run is due at %s", next.Format(time.RFC3339))
@@ -166,16 +169,19 @@ func (r *Reconciler) startDue(ctx context.Context, s *v1alpha1.ChaosSchedule, ow
 		// The end of the previous run triggers the next reconciliation.
 		return after, kube.Reject(reasonStillRuns, "the run due at %s is waiting for %s to finish", due.Format(time.RFC3339), own[running])
 	}
+
 	switch c, err := kube.ChaosConfig(ctx, r.kube); {
 	case err != nil:
 		return min(after, retryInterval), kube.Reject(reasonNotCreated, "%s", err)
 	case c.Halt:
 		return min(after, time.Minute), kube.Reject(lifecycle.ReasonHalted, "the kill switch is on: see spec.chaos.halt of MooringConfig")
 	}
+
 	length, err := r.lengthOf(ctx, s)
 	if err != nil {
 		return min(after, retryInterval), kube.Reject(reasonNotCreated, "%s", err)
 	}
+
 	until, again, no := latestStart(s, now, length)
 	if no != nil {
 		if !again.IsZero() {
@@ -184,13 +190,16 @@ func (r *Reconciler) startDue(ctx context.Context, s *v1alpha1.ChaosSchedule, ow
 		return after, no
 	}
 	if running >= 0 {
-		return min(after, retryInterval), kube.Reject(reasonStillRuns, "the run due at %s starts after the previous run is aborted: %s", due.Format(time.RFC3339), r.abortRun(ctx, own[running]))
+		return min(after, retryInterval), kube.Reject(reasonStillRuns, "the run due at %s starts after the previous run is aborted: %s",
+			due.Format(time.RFC3339), r.abortRun(ctx, own[running]))
 	}
+
 	// The name depends on the due time, so two controllers create only one run.
 	x := newRun(s, s.Name+"-"+due.UTC().Format("20060102-1504"))
 	if x.experiment != nil {
 		limitStartingDeadline(&x.experiment.Spec, now, until)
 	}
+
 	err = controllerutil.SetControllerReference(s, x.object(), r.kube.Scheme())
 	if err == nil {
 		err = r.kube.Create(ctx, x.object())
@@ -198,7 +207,9 @@ func (r *Reconciler) startDue(ctx context.Context, s *v1alpha1.ChaosSchedule, ow
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return min(after, retryInterval), kube.Reject(reasonNotCreated, "%s could not be created: %s", x, err)
 	}
-	s.Status.LastTime, s.Status.LastExperiment = &metav1.Time{Time: due}, x.object().GetName()
+
+	s.Status.LastTime = &metav1.Time{Time: due}
+	s.Status.LastExperiment = x.object().GetName()
 	return after, waits
 }
 
@@ -209,6 +220,7 @@ func (r *Reconciler) prune(ctx context.Context, s *v1alpha1.ChaosSchedule, own [
 	if s.Spec.History != nil {
 		keep = int(*s.Spec.History)
 	}
+
 	over := slices.DeleteFunc(own, func(x scheduled) bool { return !x.over() || x.object().GetDeletionTimestamp() != nil })
 	for i := range max(0, len(over)-keep) {
 		if r.reporter.Pending(over[i].object()) {
@@ -320,8 +332,10 @@ func (r *Reconciler) lengthOf(ctx context.Context, s *v1alpha1.ChaosSchedule) (s
 	if s.Spec.Workflow == nil || len(s.Spec.Windows)+len(s.Spec.Blackouts) == 0 {
 		return 0, nil
 	}
+
 	w := WorkflowOf(s)
-	lengths, canaries := map[string]time.Duration{}, map[string]time.Duration{}
+	lengths := map[string]time.Duration{}
+	canaries := map[string]time.Duration{}
 	for i := range w.Spec.Experiments {
 		x := &w.Spec.Experiments[i]
 		e, _, err := r.workflows.Experiment(ctx, w, x, "check") // the workflow reports an invalid experiment itself
@@ -329,14 +343,17 @@ func (r *Reconciler) lengthOf(ctx context.Context, s *v1alpha1.ChaosSchedule) (s
 			return 0, err
 		}
 		if e != nil {
-			lengths[x.Name], canaries[x.Name] = e.Spec.Duration.Duration, faultspec.CanaryTime(e.Spec.Canary)
+			lengths[x.Name] = e.Spec.Duration.Duration
+			canaries[x.Name] = faultspec.CanaryTime(e.Spec.Canary)
 		}
 	}
+
 	for i := range w.Spec.Steps {
 		waits, err := faultspec.TurnOf(&w.Spec.Steps[i], lengths)
 		if err != nil {
 			return 0, fmt.Errorf("step %q: %w", w.Spec.Steps[i].Name, err)
 		}
+
 		longest := time.Duration(0)
 		for _, step := range lifecycle.WithParallel(&w.Spec.Steps[i]) {
 			most, err := lifecycle.StepDuration(step, lengths)

@@ -31,6 +31,7 @@ func TestWindowForFindsTheLatestStartAndTheNextWindow(t *testing.T) {
 		require.Equal(t, c.latest, latest, "%v for %v", c.now, c.length)
 		require.Equal(t, c.next, next, "%v for %v", c.now, c.length)
 	}
+
 	_, _, err := windowFor([]v1alpha1.Window{{From: "7", To: "8"}}, at(1, 1, 0), time.Minute)
 	require.ErrorContains(t, err, "not a time of day")
 }

@@ -23,10 +23,12 @@ func dueTime(s *v1alpha1.ChaosSchedule, now time.Time) (due, next time.Time, err
 	if err != nil {
 		return due, next, fmt.Errorf("unknown time zone %q: use an IANA name such as Europe/Berlin", s.Spec.TimeZone)
 	}
+
 	times, err := cron.ParseStandard(s.Spec.Schedule)
 	if err != nil {
 		return due, next, fmt.Errorf("invalid schedule %q: %w", s.Spec.Schedule, err)
 	}
+
 	late := faultspec.LateStart
 	if s.Spec.StartingDeadline != nil {
 		late, err = s.Spec.StartingDeadline.Parse()
@@ -34,17 +36,20 @@ func dueTime(s *v1alpha1.ChaosSchedule, now time.Time) (due, next time.Time, err
 			return due, next, fmt.Errorf("startingDeadline: %w", err)
 		}
 	}
+
 	// Skip times that have missed the starting deadline or precede the schedule's creation. Also skip
 	// times before a user changed or resumed the schedule, so that this starts no unexpected run.
 	since := now.Add(-late)
 	if c := meta.FindStatusCondition(s.Status.Conditions, v1alpha1.Scheduled); c != nil && c.ObservedGeneration != s.Generation {
 		since = now
 	}
+
 	for _, at := range []*metav1.Time{&s.CreationTimestamp, s.Status.LastTime} {
 		if at != nil && at.After(since) {
 			since = at.Time
 		}
 	}
+
 	for next = times.Next(since.In(zone)); !next.IsZero() && !next.After(now); next = times.Next(next) {
 		due = next
 	}
@@ -65,6 +70,7 @@ func windowFor(all []v1alpha1.Window, now time.Time, length time.Duration) (late
 			if err != nil {
 				return latest, next, err
 			}
+
 			last := to.Add(-length)
 			switch {
 			case from.IsZero() || last.Before(from):
@@ -90,6 +96,7 @@ func latestStart(s *v1alpha1.ChaosSchedule, now time.Time, length time.Duration)
 		} else if e := s.Spec.Experiment; e != nil && e.Canary != nil {
 			from = from.Add(-faultspec.CanaryStartWithin)
 		}
+
 		switch {
 		case !now.Before(from) && now.Before(b.To.Time):
 			return until, b.To.Time, kube.Reject(reasonBlackout, "no experiment starts before %s: %s", b.To.Format(time.RFC3339), b.Reason)
@@ -97,13 +104,16 @@ func latestStart(s *v1alpha1.ChaosSchedule, now time.Time, length time.Duration)
 			until = from
 		}
 	}
+
 	if len(s.Spec.Windows) == 0 {
 		return until, again, nil
 	}
+
 	zone, err := time.LoadLocation(s.Spec.TimeZone)
 	if err != nil {
 		return until, again, kube.Reject(reasonBadSchedule, "%s", err)
 	}
+
 	last, next, err := windowFor(s.Spec.Windows, now.In(zone), length)
 	switch {
 	case err != nil:
@@ -111,7 +121,8 @@ func latestStart(s *v1alpha1.ChaosSchedule, now time.Time, length time.Duration)
 	case last.IsZero() && next.IsZero():
 		return until, again, kube.Reject(reasonBadSchedule, "no window is long enough for a run, which can take %v", length)
 	case last.IsZero():
-		return until, next, kube.Reject(reasonOutside, "a run of %v does not fit in a window now; the next window opens at %s", length, next.Format(time.RFC3339))
+		return until, next, kube.Reject(reasonOutside, "a run of %v does not fit in a window now; the next window opens at %s", length,
+			next.Format(time.RFC3339))
 	case until.IsZero() || last.Before(until):
 		until = last
 	}
@@ -124,10 +135,12 @@ func limitStartingDeadline(e *v1alpha1.ChaosExperimentSpec, now, until time.Time
 	if e.StartingDeadline == nil || until.IsZero() {
 		return
 	}
+
 	left := until.Sub(now).Truncate(time.Second)
 	if d, err := e.StartingDeadline.Parse(); err != nil || d <= left {
 		return
 	}
+
 	e.StartingDeadline = nil
 	if left >= lifecycle.StartGrace { // the minimum startingDeadline
 		d := crdtypes.DurationOf(left)

@@ -23,10 +23,15 @@ func (sr *stepRunner) runApproval(
 	if err != nil {
 		return 0, err
 	}
-	approved, note := slices.Contains(w.Spec.Approved, step.Name), ""
+
+	approved := slices.Contains(w.Spec.Approved, step.Name)
+	note := ""
 	if why := requester.Objection(requester.OfWorkflow(w), w.Status.Approvals[step.Name]); policy != "" && why != "" {
-		approved, note, x.Message = false, " ("+why+")", kube.Clip(why)
+		approved = false
+		note = " (" + why + ")"
+		x.Message = kube.Clip(why)
 	}
+
 	since := sr.now().Sub(x.StartedAt.Time)
 	limit, err := step.Approval.Timeout.Or(faultspec.ApprovedWithin)
 	switch {
@@ -40,6 +45,7 @@ func (sr *stepRunner) runApproval(
 	case since >= limit:
 		return sr.end(x, v1alpha1.StepFailed, fmt.Sprintf("not approved within %v%s", limit, note)), nil
 	}
+
 	setPhase(w, v1alpha1.WorkflowWaiting, "step %q is waiting for approval: %s%s", step.Name, step.Approval.Question, note)
 	return limit - since, nil
 }
@@ -47,7 +53,8 @@ func (sr *stepRunner) runApproval(
 // awaitReapproval reports whether the next step must wait, because the completed approval step before it no longer
 // satisfies fourEyes.
 func awaitReapproval(w *v1alpha1.ChaosWorkflow) bool {
-	x, requestedBy := requester.LastApproval(w), requester.OfWorkflow(w)
+	x := requester.LastApproval(w)
+	requestedBy := requester.OfWorkflow(w)
 	if x == nil || x.State != v1alpha1.StepDone || requestedBy == "" {
 		return false // no approval can help, so the experiments are rejected
 	}
@@ -56,7 +63,9 @@ func awaitReapproval(w *v1alpha1.ChaosWorkflow) bool {
 		setPhase(w, v1alpha1.WorkflowWaiting, "step %q must be approved again: %s", x.Name, why)
 		return true
 	}
-	x.ApprovedBy, x.Message = w.Status.Approvals[x.Name], ""
+
+	x.ApprovedBy = w.Status.Approvals[x.Name]
+	x.Message = ""
 	return false
 }
 
@@ -84,6 +93,7 @@ func (pl *Planner) fourEyesPolicy(
 			runs = append(runs, step.Run...)
 		}
 	}
+
 	for _, x := range w.Spec.Experiments {
 		var p v1alpha1.DatabasePolicy
 		if _, err := pl.kube.Fetch(ctx, "policy", types.NamespacedName{Namespace: w.Namespace, Name: x.Policy}, &p); err != nil {

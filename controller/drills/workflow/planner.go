@@ -103,14 +103,20 @@ func (pl *Planner) checkSteps(ctx context.Context, w *v1alpha1.ChaosWorkflow) (*
 			if step.Settled == nil {
 				continue
 			}
+
 			no, err := pl.validateSettled(ctx, w, step.Settled)
 			if err != nil {
 				return nil, err
 			}
 			if no != nil {
-				return &kube.Rejection{Reason: no.Reason, Message: fmt.Sprintf("step %q: %s", step.Name, no.Message), Transient: no.Transient}, nil
+				return &kube.Rejection{
+					Reason:    no.Reason,
+					Message:   fmt.Sprintf("step %q: %s", step.Name, no.Message),
+					Transient: no.Transient,
+				}, nil
 			}
 		}
+
 		if no, err := pl.gate.CheckGroupSize(ctx, runs); err != nil {
 			return nil, err
 		} else if no != nil {
@@ -124,18 +130,22 @@ func (pl *Planner) checkSteps(ctx context.Context, w *v1alpha1.ChaosWorkflow) (*
 func (pl *Planner) validateSettled(ctx context.Context, w *v1alpha1.ChaosWorkflow, s *v1alpha1.Settled) (*kube.Rejection, error) {
 	p, _, no, err := pl.inventory.AcceptedPolicy(ctx, w.Namespace, s.Policy)
 	if err == nil && no == nil && s.MaxReplicationDelay != nil && p.Spec.Probe == nil {
-		no = kube.Reject("NotMeasured", "replication lag is not measured because policy %q has no spec.probe: add a probe, or remove maxReplicationDelay", s.Policy)
+		no = kube.Reject("NotMeasured",
+			"replication lag is not measured because policy %q has no spec.probe: add a probe, or remove maxReplicationDelay", s.Policy)
 	}
 	return no, err
 }
 
 // Experiment builds one of a workflow's experiments under the given name, without creating it. It records the
 // template's version in the status of w.
-func (pl *Planner) Experiment(ctx context.Context, w *v1alpha1.ChaosWorkflow, x *v1alpha1.WorkflowExperiment, name string) (*v1alpha1.ChaosExperiment, *kube.Rejection, error) {
+func (pl *Planner) Experiment(
+	ctx context.Context, w *v1alpha1.ChaosWorkflow, x *v1alpha1.WorkflowExperiment, name string,
+) (*v1alpha1.ChaosExperiment, *kube.Rejection, error) {
 	t, no, err := pl.template(ctx, w, x.Template)
 	if no != nil || err != nil {
 		return nil, no, err
 	}
+
 	spec, err := faultspec.FromTemplate(t, x)
 	if err != nil {
 		return nil, kube.Reject("InvalidTemplate", "%s", err), nil
@@ -146,7 +156,11 @@ func (pl *Planner) Experiment(ctx context.Context, w *v1alpha1.ChaosWorkflow, x 
 	if no := checkSecretRight(w, spec.Canary); no != nil {
 		return nil, no, nil
 	}
-	e := &v1alpha1.ChaosExperiment{ObjectMeta: metav1.ObjectMeta{Namespace: w.Namespace, Name: name, Labels: reporting.FolderLabels(w)}, Spec: spec}
+
+	e := &v1alpha1.ChaosExperiment{
+		ObjectMeta: metav1.ObjectMeta{Namespace: w.Namespace, Name: name, Labels: reporting.FolderLabels(w)},
+		Spec:       spec,
+	}
 	if err := controllerutil.SetControllerReference(w, e, pl.kube.Scheme()); err != nil {
 		return nil, nil, fmt.Errorf("set owner of experiment %q: %w", name, err)
 	}
@@ -165,13 +179,17 @@ func (pl *Planner) template(ctx context.Context, w *v1alpha1.ChaosWorkflow, name
 	case t.Annotations[kube.InvalidAnnotation] != "":
 		return nil, kube.Reject("InvalidTemplate", "ChaosTemplate %q: %s", name, t.Annotations[kube.InvalidAnnotation]), nil
 	}
-	is, st := fmt.Sprintf("%s/%d", t.UID, t.Generation), &w.Status
+
+	is := fmt.Sprintf("%s/%d", t.UID, t.Generation)
+	st := &w.Status
 	if was := st.Templates[name]; was != "" && was != is {
-		return nil, kube.Reject("TemplateChanged", "ChaosTemplate %q changed after the workflow started: create a new workflow to use the new version", name), nil
+		return nil, kube.Reject("TemplateChanged",
+			"ChaosTemplate %q changed after the workflow started: create a new workflow to use the new version", name), nil
 	}
 	if st.Templates == nil {
 		st.Templates = map[string]string{}
 	}
+
 	st.Templates[name] = is
 	return &t, nil, nil
 }
@@ -184,10 +202,13 @@ func checkRights(w *v1alpha1.ChaosWorkflow, f *v1alpha1.Fault) *kube.Rejection {
 		has = *w.Spec.Rights
 	}
 	if f.PodKill != nil && !has.DeletePods {
-		return kube.Reject("NotAllowed", "podKill deletes pods: set rights.deletePods in the workflow, which requires permission to delete pods")
+		return kube.Reject("NotAllowed",
+			"podKill deletes pods: set rights.deletePods in the workflow, which requires permission to delete pods")
 	}
-	if t := faultspec.Traffic(f); t != nil && t.PeerNamespace != "" && t.PeerNamespace != w.Namespace && !slices.Contains(has.ListPodsIn, t.PeerNamespace) {
-		return kube.Reject("NotAllowed", "the fault's peers are pods in namespace %q: add it to rights.listPodsIn in the workflow, which requires permission to list pods there", t.PeerNamespace)
+	if t := faultspec.Traffic(f); t != nil && t.PeerNamespace != "" && t.PeerNamespace != w.Namespace &&
+		!slices.Contains(has.ListPodsIn, t.PeerNamespace) {
+		return kube.Reject("NotAllowed",
+			"the fault's peers are pods in namespace %q: add it to rights.listPodsIn in the workflow, which requires permission to list pods there", t.PeerNamespace)
 	}
 	return nil
 }
@@ -203,7 +224,9 @@ func checkSecretRight(w *v1alpha1.ChaosWorkflow, c *v1alpha1.Canary) *kube.Rejec
 
 // stepExperiments builds the experiments of a step and its parallel steps. limit is how long the step
 // may wait to start. Invalid experiments are omitted here and fail when the step creates them.
-func (pl *Planner) stepExperiments(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep) (all []*v1alpha1.ChaosExperiment, limit time.Duration, err error) {
+func (pl *Planner) stepExperiments(
+	ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep,
+) (all []*v1alpha1.ChaosExperiment, limit time.Duration, err error) {
 	lengths := map[string]time.Duration{}
 	for _, s := range lifecycle.WithParallel(step) {
 		for _, name := range s.Run {
@@ -213,10 +236,12 @@ func (pl *Planner) stepExperiments(ctx context.Context, w *v1alpha1.ChaosWorkflo
 				return nil, 0, err
 			}
 			if e != nil {
-				all, lengths[name] = append(all, e), e.Spec.Duration.Duration
+				all = append(all, e)
+				lengths[name] = e.Spec.Duration.Duration
 			}
 		}
 	}
+
 	limit, _ = faultspec.TurnOf(step, lengths) // an invalid timeout is reported when the step runs
 	return all, limit, nil
 }

@@ -11,7 +11,8 @@ import (
 
 func TestDeclaredRightsAllowTheirFaults(t *testing.T) {
 	peers := &v1alpha1.NetworkPartition{}
-	peers.PeerNamespace, peers.PeerService = "shop", "web"
+	peers.PeerNamespace = "shop"
+	peers.PeerService = "web"
 	for _, f := range []v1alpha1.Fault{{PodKill: &v1alpha1.PodKill{Unowned: true}}, {NetworkPartition: peers}} {
 		w := &v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "db"}}
 		require.NotNil(t, checkRights(w, &f))

@@ -29,7 +29,10 @@ import (
 const immediately = time.Millisecond
 
 // haltInterval and waitInterval are the requeue intervals while the kill switch is on and while a step is blocked.
-const haltInterval, waitInterval = 5 * time.Second, 2 * time.Second
+const (
+	haltInterval = 5 * time.Second
+	waitInterval = 2 * time.Second
+)
 
 // Gate admits workflow steps; see disruption.Gate.
 type Gate interface {
@@ -79,6 +82,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 			return 0, err
 		}
 	}
+
 	after := w.DeepCopy()
 	again, err := r.advance(ctx, after)
 	if err != nil || equality.Semantic.DeepEqual(w.Status, after.Status) {
@@ -106,6 +110,7 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 	if err != nil {
 		return 0, err
 	}
+
 	r.requesters.AttributeWorkflow(ctx, w, fourEyesPolicy != "")
 	st.ObservedGeneration = w.Generation
 	no := cmp.Or(kube.CheckOriginal(w), validateRecord(w))
@@ -115,10 +120,12 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 			return 0, err
 		}
 	}
+
 	if no != nil {
 		r.fail(w, no)
 		return 0, nil
 	}
+
 	since := st.WaitsSince
 	st.WaitsSince = nil
 	startedAt, last := lifecycle.StepsStarted(w)
@@ -127,6 +134,7 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 		st.Progress = progress(w)
 		return again, err
 	}
+
 	in := func(state v1alpha1.StepState) int {
 		return slices.IndexFunc(st.Steps, func(s v1alpha1.WorkflowStepStatus) bool { return s.State == state })
 	}
@@ -146,6 +154,7 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 		setPhase(w, v1alpha1.WorkflowSuspended, "suspended before step %q", w.Spec.Steps[startedAt].Name)
 		return 0, nil
 	}
+
 	if c, err := kube.ChaosConfig(ctx, r.kube); err != nil || c.Halt {
 		setPhase(w, v1alpha1.WorkflowSuspended, "%s", lifecycle.Halted().Message)
 		return haltInterval, err // the kill switch is about to abort the workflow
@@ -163,25 +172,31 @@ func (r *Reconciler) advance(ctx context.Context, w *v1alpha1.ChaosWorkflow) (ti
 			return 0, nil
 		}
 	}
+
 	step := &w.Spec.Steps[startedAt]
 	if fourEyesPolicy != "" && step.Approval == nil && awaitReapproval(w) {
 		return haltInterval, nil // a change of the policy causes no event
 	}
+
 	no, again, err := r.admitStep(ctx, w, step, since)
 	if again > 0 || err != nil {
 		return again, err
 	}
+
 	r.startStep(w, step, no)
 	if no != nil {
 		return immediately, nil
 	}
+
 	setPhase(w, v1alpha1.WorkflowRunning, "step %q is starting", step.Name)
 	return immediately, nil
 }
 
 // admitStep checks whether a step may start. It returns a requeue interval while other work blocks the
 // step, and a rejection once the step has waited too long.
-func (r *Reconciler) admitStep(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, since *metav1.MicroTime) (no *kube.Rejection, again time.Duration, err error) {
+func (r *Reconciler) admitStep(
+	ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, since *metav1.MicroTime,
+) (no *kube.Rejection, again time.Duration, err error) {
 	all, limit, err := r.planner.stepExperiments(ctx, w, step)
 	if err != nil {
 		return nil, 0, err
@@ -199,7 +214,8 @@ func (r *Reconciler) admitStep(ctx context.Context, w *v1alpha1.ChaosWorkflow, s
 
 	if since == nil {
 		since = kube.MicroTime(r.now())
-		if c := meta.FindStatusCondition(w.Status.Conditions, v1alpha1.WorkflowComplete); c != nil && strings.HasPrefix(c.Message, waitingStep(step)) {
+		if c := meta.FindStatusCondition(w.Status.Conditions,
+			v1alpha1.WorkflowComplete); c != nil && strings.HasPrefix(c.Message, waitingStep(step)) {
 			limit = 0 // older CRDs drop waitsSince, and the step must not wait forever
 		}
 	}
@@ -229,10 +245,12 @@ func (r *Reconciler) startStep(w *v1alpha1.ChaosWorkflow, step *v1alpha1.Workflo
 		for _, name := range s.Run {
 			c := v1alpha1.StepExperiment{Name: childName(w, s, name)}
 			if no != nil {
-				c.Phase, c.Message = v1alpha1.ExperimentRefused, "the experiment was not created"
+				c.Phase = v1alpha1.ExperimentRefused
+				c.Message = "the experiment was not created"
 			}
 			x.Experiments = append(x.Experiments, c)
 		}
+
 		if no != nil {
 			r.steps.end(&x, v1alpha1.StepFailed, no.Message)
 		}
@@ -246,7 +264,8 @@ func setPhase(w *v1alpha1.ChaosWorkflow, phase v1alpha1.WorkflowPhase, format st
 	if phase == v1alpha1.WorkflowSucceeded {
 		status = metav1.ConditionTrue
 	}
-	meta.SetStatusCondition(&w.Status.Conditions, kube.Condition(v1alpha1.WorkflowComplete, status, w.Generation, string(phase), kube.Clip(fmt.Sprintf(format, args...))))
+	meta.SetStatusCondition(&w.Status.Conditions,
+		kube.Condition(v1alpha1.WorkflowComplete, status, w.Generation, string(phase), kube.Clip(fmt.Sprintf(format, args...))))
 }
 
 func progress(w *v1alpha1.ChaosWorkflow) string {
@@ -260,14 +279,16 @@ func progress(w *v1alpha1.ChaosWorkflow) string {
 // validateRecord rejects a status whose steps do not match the workflow.
 func validateRecord(w *v1alpha1.ChaosWorkflow) *kube.Rejection {
 	wrong := func(step string) *kube.Rejection {
-		return kube.Reject(lifecycle.ReasonForged, "the recorded result of step %q was not written by a Mooring controller: create the workflow again if you still need it", step)
+		return kube.Reject(lifecycle.ReasonForged,
+			"the recorded result of step %q was not written by a Mooring controller: create the workflow again if you still need it", step)
 	}
 	startedAt, _ := lifecycle.StepsStarted(w)
 	known := 0
 	for i := range w.Spec.Steps[:startedAt] {
 		for _, step := range lifecycle.WithParallel(&w.Spec.Steps[i]) {
 			x := lifecycle.StepStatus(w, step.Name)
-			if x == nil || x.StartedAt == nil || x.State != v1alpha1.StepRunning && x.EndedAt == nil || len(x.Experiments) != len(step.Run) {
+			if x == nil || x.StartedAt == nil || x.State != v1alpha1.StepRunning && x.EndedAt == nil ||
+				len(x.Experiments) != len(step.Run) {
 				return wrong(step.Name)
 			}
 			for j, name := range step.Run {
@@ -278,6 +299,7 @@ func validateRecord(w *v1alpha1.ChaosWorkflow) *kube.Rejection {
 			known++
 		}
 	}
+
 	if known < len(w.Status.Steps) {
 		return wrong(w.Status.Steps[known].Name)
 	}
@@ -291,8 +313,10 @@ func (r *Reconciler) fail(w *v1alpha1.ChaosWorkflow, no *kube.Rejection) {
 			r.steps.end(x, v1alpha1.StepFailed, no.Message)
 		}
 	}
-	w.Status.Phase, w.Status.Progress = v1alpha1.WorkflowFailed, progress(w)
-	meta.SetStatusCondition(&w.Status.Conditions, kube.Condition(v1alpha1.WorkflowComplete, metav1.ConditionFalse, w.Generation, no.Reason, kube.Clip(no.Message)))
+	w.Status.Progress = progress(w)
+	w.Status.Phase = v1alpha1.WorkflowFailed
+	meta.SetStatusCondition(&w.Status.Conditions,
+		kube.Condition(v1alpha1.WorkflowComplete, metav1.ConditionFalse, w.Generation, no.Reason, kube.Clip(no.Message)))
 }
 
 // checkOverdue rejects a workflow whose next step became due while no controller was running.
@@ -307,12 +331,15 @@ func (r *Reconciler) checkOverdue(ctx context.Context, w *v1alpha1.ChaosWorkflow
 	if no := r.term.CheckResumed(w.UID, 0); no != nil || w.Status.Phase == v1alpha1.WorkflowSuspended {
 		return no, nil
 	}
+
 	if last == nil {
 		if r.term.Overdue(cmp.Or(kube.TimeOf(w.Status.WaitsSince), w.CreationTimestamp.Time)) > faultspec.LateStart {
-			return kube.Reject(leader.ReasonTooLate, "step %q was about to start when the previous controller stopped, and it is too late to start it now: create the workflow again if you still need it", w.Spec.Steps[0].Name), nil
+			return kube.Reject(leader.ReasonTooLate,
+				"step %q was about to start when the previous controller stopped, and it is too late to start it now: create the workflow again if you still need it", w.Spec.Steps[0].Name), nil
 		}
 		return nil, nil
 	}
+
 	over, err := r.stepEnd(ctx, w, &w.Spec.Steps[startedAt-1])
 	if err != nil {
 		return nil, err
@@ -321,7 +348,8 @@ func (r *Reconciler) checkOverdue(ctx context.Context, w *v1alpha1.ChaosWorkflow
 		over = at
 	}
 	if late := r.term.Overdue(over); late > faultspec.LateStart {
-		return kube.Reject(leader.ReasonTooLate, "step %q was due to end %v before a controller was running again, so it is too late for the next step: create the workflow again if you still need it",
+		return kube.Reject(leader.ReasonTooLate,
+			"step %q was due to end %v before a controller was running again, so it is too late for the next step: create the workflow again if you still need it",
 			last.Name, late.Round(time.Minute)), nil
 	}
 	return nil, nil
@@ -336,17 +364,20 @@ func (r *Reconciler) stepEnd(ctx context.Context, w *v1alpha1.ChaosWorkflow, ste
 			lengths := map[string]time.Duration{}
 			for i, name := range s.Run {
 				var e v1alpha1.ChaosExperiment // an experiment that was never created has no duration
-				if err := r.kube.Get(ctx, types.NamespacedName{Namespace: w.Namespace, Name: x.Experiments[i].Name}, &e); client.IgnoreNotFound(err) != nil {
+				if err := r.kube.Get(ctx, types.NamespacedName{Namespace: w.Namespace, Name: x.Experiments[i].Name},
+					&e); client.IgnoreNotFound(err) != nil {
 					return by, fmt.Errorf("read experiment %q: %w", x.Experiments[i].Name, err)
 				}
 				lengths[name] = e.Spec.Duration.Duration + faultspec.CanaryTime(e.Spec.Canary)
 			}
+
 			length, err := lifecycle.StepDuration(s, lengths)
 			if err != nil {
 				return r.now(), nil // the step reports the error when it runs
 			}
 			at = x.StartedAt.Add(length)
 		}
+
 		if at.After(by) {
 			by = at
 		}

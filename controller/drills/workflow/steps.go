@@ -40,7 +40,9 @@ type stepRunner struct {
 }
 
 // run advances a running step.
-func (sr *stepRunner) run(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, x *v1alpha1.WorkflowStepStatus) (time.Duration, error) {
+func (sr *stepRunner) run(
+	ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, x *v1alpha1.WorkflowStepStatus,
+) (time.Duration, error) {
 	switch {
 	case len(step.Run) > 0:
 		return sr.runExperiments(ctx, w, step, x)
@@ -50,6 +52,7 @@ func (sr *stepRunner) run(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *
 	if w.Spec.Abort {
 		return sr.end(x, v1alpha1.StepAborted, "aborted"), nil
 	}
+
 	since := sr.now().Sub(x.StartedAt.Time)
 	switch {
 	case step.Pause != nil:
@@ -70,14 +73,21 @@ func (sr *stepRunner) run(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *
 
 // end records a step's final state. The next reconciliation starts the following step.
 func (sr *stepRunner) end(x *v1alpha1.WorkflowStepStatus, state v1alpha1.StepState, message string) time.Duration {
-	x.State, x.EndedAt, x.SettledSince, x.Message = state, kube.MicroTime(sr.now()), nil, kube.Clip(message)
+	x.State = state
+	x.EndedAt = kube.MicroTime(sr.now())
+	x.SettledSince = nil
+	x.Message = kube.Clip(message)
 	return immediately
 }
 
 // runParallel advances parallel steps. The failure of one does not stop the others.
-func (sr *stepRunner) runParallel(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, x *v1alpha1.WorkflowStepStatus) (time.Duration, error) {
+func (sr *stepRunner) runParallel(
+	ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, x *v1alpha1.WorkflowStepStatus,
+) (time.Duration, error) {
 	var bad []string
-	state, live, again := v1alpha1.StepDone, 0, time.Duration(0)
+	state := v1alpha1.StepDone
+	live := 0
+	again := time.Duration(0)
 	for _, inner := range lifecycle.WithParallel(step)[1:] {
 		y := lifecycle.StepStatus(w, inner.Name)
 		if y.State == v1alpha1.StepRunning {
@@ -89,6 +99,7 @@ func (sr *stepRunner) runParallel(ctx context.Context, w *v1alpha1.ChaosWorkflow
 				again = after
 			}
 		}
+
 		switch y.State {
 		case v1alpha1.StepRunning:
 			live++
@@ -99,6 +110,7 @@ func (sr *stepRunner) runParallel(ctx context.Context, w *v1alpha1.ChaosWorkflow
 			}
 		}
 	}
+
 	if live > 0 {
 		setPhase(w, v1alpha1.WorkflowRunning, "step %q: %d of %d parallel steps are in progress", step.Name, live, len(step.Parallel))
 		return again, nil
@@ -107,11 +119,14 @@ func (sr *stepRunner) runParallel(ctx context.Context, w *v1alpha1.ChaosWorkflow
 }
 
 // runExperiments creates the experiments of a step and waits until all have finished.
-func (sr *stepRunner) runExperiments(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, x *v1alpha1.WorkflowStepStatus) (time.Duration, error) {
+func (sr *stepRunner) runExperiments(
+	ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, x *v1alpha1.WorkflowStepStatus,
+) (time.Duration, error) {
 	limit, err := step.Timeout.Or(math.MaxInt64)
 	if err != nil {
 		return sr.end(x, v1alpha1.StepFailed, err.Error()), nil
 	}
+
 	left := limit - sr.now().Sub(x.StartedAt.Time)
 	var bad, unwell []string
 	live := 0
@@ -119,6 +134,7 @@ func (sr *stepRunner) runExperiments(ctx context.Context, w *v1alpha1.ChaosWorkf
 	if step.Timeout != nil {
 		again = max(0, left)
 	}
+
 	for i := range x.Experiments {
 		c := &x.Experiments[i]
 		if !lifecycle.Finished(c.Phase) {
@@ -126,6 +142,7 @@ func (sr *stepRunner) runExperiments(ctx context.Context, w *v1alpha1.ChaosWorkf
 				return 0, err
 			}
 		}
+
 		switch {
 		case !lifecycle.Finished(c.Phase):
 			live++
@@ -142,14 +159,17 @@ func (sr *stepRunner) runExperiments(ctx context.Context, w *v1alpha1.ChaosWorkf
 			unwell = append(unwell, fmt.Sprintf("%s did not pass: %s", c.Name, c.Message))
 		}
 	}
+
 	switch {
 	case live > 0:
-		setPhase(w, v1alpha1.WorkflowRunning, "step %q: %d of %d experiments are in progress or have no verdict yet", step.Name, live, len(x.Experiments))
+		setPhase(w, v1alpha1.WorkflowRunning, "step %q: %d of %d experiments are in progress or have no verdict yet", step.Name, live,
+			len(x.Experiments))
 		return again, nil
 	case w.Spec.Abort:
 		return sr.end(x, v1alpha1.StepAborted, strings.Join(append(unwell, bad...), "; ")), nil
 	case len(bad) > 0 && left <= 0:
-		return sr.end(x, v1alpha1.StepFailed, strings.Join(append(unwell, fmt.Sprintf("not finished within %v: %s", limit, strings.Join(bad, "; "))), "; ")), nil
+		return sr.end(x, v1alpha1.StepFailed,
+			strings.Join(append(unwell, fmt.Sprintf("not finished within %v: %s", limit, strings.Join(bad, "; "))), "; ")), nil
 	case len(bad)+len(unwell) > 0:
 		return sr.end(x, v1alpha1.StepFailed, strings.Join(append(unwell, bad...), "; ")), nil
 	}
@@ -157,15 +177,19 @@ func (sr *stepRunner) runExperiments(ctx context.Context, w *v1alpha1.ChaosWorkf
 }
 
 // syncExperiment creates, observes or aborts one experiment. Its phase stays empty until it can be created.
-func (sr *stepRunner) syncExperiment(ctx context.Context, w *v1alpha1.ChaosWorkflow, x *v1alpha1.WorkflowStepStatus, name string, c *v1alpha1.StepExperiment, end bool) error {
+func (sr *stepRunner) syncExperiment(
+	ctx context.Context, w *v1alpha1.ChaosWorkflow, x *v1alpha1.WorkflowStepStatus, name string, c *v1alpha1.StepExperiment, end bool,
+) error {
 	ends := func(phase v1alpha1.ExperimentPhase, message string) error {
-		c.Phase, c.Message = phase, kube.Clip(message)
+		c.Phase = phase
+		c.Message = kube.Clip(message)
 		return nil
 	}
 	var e v1alpha1.ChaosExperiment
 	// Read from the API server, because the cache may lack a newly created experiment.
 	err := sr.kube.Live.Get(ctx, types.NamespacedName{Namespace: w.Namespace, Name: c.Name}, &e)
-	gone, by := apierrors.IsNotFound(err), metav1.GetControllerOf(&e)
+	gone := apierrors.IsNotFound(err)
+	by := metav1.GetControllerOf(&e)
 	ofWorkflow := by != nil && by.Kind == "ChaosWorkflow" // only the controller can set this owner; see deploy/base/guard.yaml
 	switch {
 	case err != nil && !gone:
@@ -175,13 +199,15 @@ func (sr *stepRunner) syncExperiment(ctx context.Context, w *v1alpha1.ChaosWorkf
 	case gone && end:
 		return ends(v1alpha1.ExperimentAborted, "aborted before it started")
 	case gone && sr.now().Sub(x.StartedAt.Time) > faultspec.LateStart:
-		return ends(v1alpha1.ExperimentRefused, fmt.Sprintf("the experiment could not be created within %v, and it is too late to start it", faultspec.LateStart))
+		return ends(v1alpha1.ExperimentRefused,
+			fmt.Sprintf("the experiment could not be created within %v, and it is too late to start it", faultspec.LateStart))
 	case gone:
 		i := slices.IndexFunc(w.Spec.Experiments, func(x v1alpha1.WorkflowExperiment) bool { return x.Name == name })
 		made, no, err := sr.planner.Experiment(ctx, w, &w.Spec.Experiments[i], c.Name)
 		if err == nil && no == nil {
 			err = sr.kube.Create(ctx, made)
 		}
+
 		switch {
 		case no != nil:
 			return ends(v1alpha1.ExperimentRefused, no.Message)
@@ -190,6 +216,7 @@ func (sr *stepRunner) syncExperiment(ctx context.Context, w *v1alpha1.ChaosWorkf
 		case err != nil:
 			return fmt.Errorf("create experiment %q: %w", c.Name, err)
 		}
+
 		c.Phase = v1alpha1.ExperimentPending
 		return nil
 	case !ofWorkflow || by.UID != w.UID:
@@ -199,6 +226,7 @@ func (sr *stepRunner) syncExperiment(ctx context.Context, w *v1alpha1.ChaosWorkf
 		}
 		return ends(v1alpha1.ExperimentFailed, "another experiment with this name already exists")
 	}
+
 	c.Phase = cmp.Or(e.Status.Phase, v1alpha1.ExperimentPending)
 	switch {
 	case c.Phase == v1alpha1.ExperimentRecovered:
@@ -218,7 +246,8 @@ func (sr *stepRunner) syncExperiment(ctx context.Context, w *v1alpha1.ChaosWorkf
 // recordVerdict records whether the databases recovered. Until that is known, the experiment counts as Recovering. It
 // gets a message unless it succeeded.
 func (sr *stepRunner) recordVerdict(w *v1alpha1.ChaosWorkflow, e *v1alpha1.ChaosExperiment, c *v1alpha1.StepExperiment) {
-	ended, within := e.Status.EndedAt, faultspec.VerdictWithin+faultspec.CanaryResultWithin(e.Spec.Canary)
+	ended := e.Status.EndedAt
+	within := faultspec.VerdictWithin + faultspec.CanaryResultWithin(e.Spec.Canary)
 	due := !w.Spec.Abort && e.Status.Report == "" && ended != nil && sr.now().Sub(ended.Time) < within
 	if e.Status.Verdict == nil && due {
 		c.Phase = v1alpha1.ExperimentRecovering
@@ -248,19 +277,24 @@ func failureMessage(all []metav1.Condition) string {
 }
 
 // runSettled waits until a policy's databases have been healthy without interruption for the step's duration.
-func (sr *stepRunner) runSettled(ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, x *v1alpha1.WorkflowStepStatus) (time.Duration, error) {
+func (sr *stepRunner) runSettled(
+	ctx context.Context, w *v1alpha1.ChaosWorkflow, step *v1alpha1.WorkflowStep, x *v1alpha1.WorkflowStepStatus,
+) (time.Duration, error) {
 	length, err := step.Settled.For.Or(faultspec.SettledFor)
 	if err != nil {
 		return sr.end(x, v1alpha1.StepFailed, err.Error()), nil
 	}
+
 	limit, err := step.Settled.Timeout.Or(faultspec.SettledWithin)
 	if err != nil {
 		return sr.end(x, v1alpha1.StepFailed, err.Error()), nil
 	}
+
 	missing, err := sr.unsettled(ctx, w.Namespace, step.Settled)
 	if err != nil {
 		return 0, err
 	}
+
 	now := sr.now()
 	switch {
 	case missing != "":
@@ -290,6 +324,7 @@ func (sr *stepRunner) unsettled(ctx context.Context, namespace string, s *v1alph
 	if len(own) == 0 {
 		return fmt.Sprintf("policy %q has no instances", s.Policy), nil
 	}
+
 	most := time.Duration(-1)
 	if s.MaxReplicationDelay != nil {
 		most, err = s.MaxReplicationDelay.Parse()
@@ -297,6 +332,7 @@ func (sr *stepRunner) unsettled(ctx context.Context, namespace string, s *v1alph
 			return err.Error(), nil
 		}
 	}
+
 	labeled := map[string]bool{}
 	for _, m := range inventory.WithMissing(p, own) {
 		if !kube.PodReady(m.Pod) {
@@ -308,6 +344,7 @@ func (sr *stepRunner) unsettled(ctx context.Context, namespace string, s *v1alph
 		if m.Detached != "" {
 			return fmt.Sprintf("the server in pod %q is not serving: %s", m.Pod.Name, m.Detached), nil
 		}
+
 		in, no := sr.inventory.InstanceOf(p, m)
 		if no != nil {
 			return no.Message, nil
@@ -321,6 +358,7 @@ func (sr *stepRunner) unsettled(ctx context.Context, namespace string, s *v1alph
 		}
 		labeled[m.Cluster] = labeled[m.Cluster] || m.OperatorRole && m.Role != ""
 	}
+
 	for _, m := range own {
 		leads := func(o inventory.Member) bool { return o.Role == v1alpha1.Primary && o.MayShareShard(m) }
 		switch {

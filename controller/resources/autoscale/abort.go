@@ -26,11 +26,13 @@ func (c *cluster) outdated(z *v1alpha1.InstanceResize, goals []*goal) string {
 	if !isDecrease(z) {
 		return ""
 	}
+
 	d := dimensionOf(z)
 	size := d.of(&z.Spec.Resources)
 	if least, _ := minimum(c.policy.Spec.Autoscale, d, c.now, noShrinkBefore); d.less(size, least.Wanted) {
 		return least.Evidence
 	}
+
 	manual := c.resizes.where(func(other *v1alpha1.InstanceResize) bool {
 		return !lifecycle.Automatic(other) && !lifecycle.ResizeFinished(other.Status.Phase)
 	}).last()

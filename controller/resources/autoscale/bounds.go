@@ -10,7 +10,8 @@ import (
 
 const (
 	// A scheduled size is requested scheduleLead, plus memberLead for each member, before its period.
-	scheduleLead, memberLead = 5 * time.Minute, 30 * time.Second
+	scheduleLead = 5 * time.Minute
+	memberLead   = 30 * time.Second
 	// noShrinkBefore avoids a decrease that a scheduled period would soon reverse.
 	noShrinkBefore = 30 * time.Minute
 )

@@ -47,7 +47,8 @@ func (p *pass) claimOf(ctx context.Context, c *cluster, m *member, directory str
 	if name == "" && m.missing != nil && (dir == "" || kube.Container(&pod, container) == nil) {
 		claims := slices.DeleteFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim == nil })
 		if len(claims) != 1 {
-			return nil, kube.Reject("NoClaim", "no server was found, and the pod has %d claims: expand its data volume with kubectl edit pvc", len(claims))
+			return nil, kube.Reject("NoClaim",
+				"no server was found, and the pod has %d claims: expand its data volume with kubectl edit pvc", len(claims))
 		}
 		name = claims[0].PersistentVolumeClaim.ClaimName
 	}
@@ -85,11 +86,15 @@ func (p *pass) checkDisk(ctx context.Context, m *member, claim *corev1.Persisten
 
 // checkExpandable rejects a claim whose storage class does not allow expansion.
 func (p *pass) checkExpandable(ctx context.Context, claim *corev1.PersistentVolumeClaim) *kube.Rejection {
-	const reason, advice = "NotExpandable", "free space, or move the data to a larger volume"
+	const (
+		reason = "NotExpandable"
+		advice = "free space, or move the data to a larger volume"
+	)
 	name := cmp.Or(claim.Annotations[corev1.BetaStorageClassAnnotation], *cmp.Or(claim.Spec.StorageClassName, new("")))
 	if name == "" {
 		return kube.Reject(reason, "claim %q has no storage class, so it cannot expand: %s", claim.Name, advice)
 	}
+
 	var class storagev1.StorageClass
 	if err := p.kube.Live.Get(ctx, types.NamespacedName{Name: name}, &class); client.IgnoreNotFound(err) != nil {
 		return notChecked(fmt.Errorf("read storage class %q: %w", name, err))
@@ -102,7 +107,8 @@ func (p *pass) checkExpandable(ctx context.Context, claim *corev1.PersistentVolu
 
 // checkClaimOwner rejects a claim whose operator may fail when it is larger than the operator specified.
 func checkClaimOwner(spec *v1alpha1.DatabasePolicySpec, m *member) *kube.Rejection {
-	op, a := operators.Of(m.Pod), spec.Autoscale
+	op := operators.Of(m.Pod)
+	a := spec.Autoscale
 	if op.ExpandThrough == "" || spec.Volume != nil && spec.Volume.IgnoreOperator ||
 		a != nil && a.Volume != nil && a.Volume.IgnoreOperator {
 		return nil

@@ -12,15 +12,18 @@ import (
 )
 
 func TestClaimOfAStoppedServerMustHoldItsData(t *testing.T) {
-	c, claim := newCluster(), &corev1.PersistentVolumeClaim{}
+	c := newCluster()
+	claim := &corev1.PersistentVolumeClaim{}
 	m := c.members[0]
-	claim.Name, m.missing = "only", kube.Reject("Unresolved", "no server")
+	claim.Name = "only"
+	m.missing = kube.Reject("Unresolved", "no server")
 	require.NoError(t, yaml.Unmarshal([]byte(`{volumes: [{name: a, persistentVolumeClaim: {claimName: only}}],
 containers: [{name: db, volumeMounts: [{name: a, mountPath: /claim}]}]}`), &m.Pod.Spec))
 	live := fake.NewClientBuilder().WithObjects(m.Pod, claim).Build()
 	p := &pass{Reconciler: &Reconciler{kube: &kube.Client{Live: live}}, policy: c.policy}
 	for dir, found := range map[string]bool{"": true, "/claim/data": true, "/local/data": false} {
-		c.size.Container, c.size.DataDirectory = "db", dir
+		c.size.Container = "db"
+		c.size.DataDirectory = dir
 		got, no := p.claimOf(t.Context(), c, m, dataDirectory)
 		require.Equal(t, found, got != nil, "%q: %v", dir, no)
 	}

@@ -121,8 +121,10 @@ func (r *Reconciler) clustersOf(ctx context.Context, p *v1alpha1.DatabasePolicy,
 		c := byName[m.Cluster]
 		if c == nil {
 			c = &cluster{policy: p, name: m.Cluster, now: r.now()}
-			byName[m.Cluster], all = c, append(all, c)
+			byName[m.Cluster] = c
+			all = append(all, c)
 		}
+
 		in, missing := r.inventory.InstanceOf(p, m)
 		if m.Cluster == "" {
 			missing = kube.Reject("NoCluster", "the pod has no label %q to identify its database cluster", inventory.ClusterLabel(p))
@@ -132,6 +134,7 @@ func (r *Reconciler) clustersOf(ctx context.Context, p *v1alpha1.DatabasePolicy,
 		}
 		c.members = append(c.members, &member{Member: m, instance: in, missing: missing})
 	}
+
 	for _, c := range all {
 		c.resizes = resizes.where(func(z *v1alpha1.InstanceResize) bool {
 			t := &z.Spec.Target
@@ -141,6 +144,7 @@ func (r *Reconciler) clustersOf(ctx context.Context, p *v1alpha1.DatabasePolicy,
 		if c.name == "" {
 			continue
 		}
+
 		for _, m := range c.members {
 			m.down = r.downContainer(ctx, p, m)
 			m.killed = c.killedAtLimit(m) && !r.nodeLackedMemory(ctx, m)
@@ -160,6 +164,7 @@ func (c *cluster) sizeOf(m *member, d dimension) int64 {
 	if m.down != nil {
 		size = pick(d, m.down.Resources.Limits.Cpu().MilliValue(), m.down.Resources.Limits.Memory().Value())
 	}
+
 	for z, x := range c.resizes.of(d).targets(m) {
 		// The spec never shows what an agent has written.
 		current := m.instance.Status.At.Sub(kube.TimeOf(x.FinishedAt)) <= statusLag || m.down != nil && x.Method == "agent"

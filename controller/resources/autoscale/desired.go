@@ -17,7 +17,10 @@ import (
 )
 
 // These match the CRD.
-const maxSizes, maxTemplates = 512, 8
+const (
+	maxSizes     = 512
+	maxTemplates = 8
+)
 
 func (c *cluster) desired(d dimension) *v1alpha1.DesiredLimit {
 	return pick(d, &c.size.CPU, &c.size.Memory)
@@ -32,11 +35,13 @@ func (c *cluster) updateSize() {
 			stored.DeepCopyInto(&c.size)
 		}
 	}
+
 	for _, m := range c.members {
 		c.size.Container = cmp.Or(kube.Clip(m.instance.GetContainer()), c.size.Container)
 		c.size.DataDirectory = cmp.Or(kube.Clip(m.instance.GetDataDir()), c.size.DataDirectory)
 		c.size.LogDirectory = cmp.Or(kube.Clip(m.separateLog().GetPath()), c.size.LogDirectory)
 	}
+
 	for _, d := range []dimension{cpu, memory} {
 		if _, high := bounds(c.policy.Spec.Autoscale, d); high == 0 {
 			*c.desired(d) = v1alpha1.DesiredLimit{}
@@ -47,6 +52,7 @@ func (c *cluster) updateSize() {
 		}
 		c.recordTemplates(d)
 	}
+
 	if _, high := bounds(c.policy.Spec.Autoscale, memory); high > 0 {
 		c.recordNeed()
 	}
@@ -54,17 +60,20 @@ func (c *cluster) updateSize() {
 
 // recordResize raises the desired size to that of a complete resize. One of the whole cluster replaces it.
 func (c *cluster) recordResize(d dimension, z *v1alpha1.InstanceResize) {
-	want, size := c.desired(d), d.of(&z.Spec.Resources)
+	want := c.desired(d)
+	size := d.of(&z.Spec.Resources)
 	covered := 0
 	for _, m := range c.members {
 		for range (history{z}).targets(m) {
 			covered++
 		}
 	}
+
 	manual := !lifecycle.Automatic(z)
 	if !lastChange(z).After(kube.TimeOf(want.ResetAt)) || reasonOf(z) == reasonFollow || manual && covered == 0 {
 		return
 	}
+
 	t := &z.Spec.Target
 	replaces := isDecrease(z) || manual && (covered == len(c.members) || len(t.Pods) == 0 && t.Role == "")
 	if replaces {
@@ -74,8 +83,10 @@ func (c *cluster) recordResize(d dimension, z *v1alpha1.InstanceResize) {
 		c.size.OOMKilledAt = kube.MicroTime(lastChange(z)) // the growth can finish before the kill is stored
 	}
 	if replaces || size > d.amount(want.Limit) {
-		want.Limit, want.Reason = d.quantity(size), kube.Truncate(string(cmp.Or(reasonOf(z), reasonRequested)), 64)
+		want.Limit = d.quantity(size)
+		want.Reason = kube.Truncate(string(cmp.Or(reasonOf(z), reasonRequested)), 64)
 	}
+
 	if cache := lifecycle.ResizedCache(z, firstVerified(z)); d == memory && cache > 0 &&
 		(replaces || cache > d.amount(c.size.Cache)) {
 		c.size.Cache = d.quantity(cache)
@@ -101,14 +112,17 @@ func (c *cluster) templateOf(m *member, d dimension) *v1alpha1.TemplateLimit {
 // recordTemplates compares the newest pod of each owner with the previous one. The controller cannot read owners, and
 // admission webhooks can change what they create.
 func (c *cluster) recordTemplates(d dimension) {
-	want, seen := c.desired(d), map[string]bool{}
+	want := c.desired(d)
+	seen := map[string]bool{}
 	newestFirst := func(a, b *member) int { return b.Pod.CreationTimestamp.Compare(a.Pod.CreationTimestamp.Time) }
 	for _, m := range slices.SortedStableFunc(slices.Values(c.members), newestFirst) {
-		limit, old := c.initialSize(m, d), c.templateOf(m, d)
+		limit := c.initialSize(m, d)
+		old := c.templateOf(m, d)
 		// A pod from a backup has the spec of its resized original.
 		if limit == 0 || seen[m.owner()] || kube.CheckOriginal(m.Pod) != nil {
 			continue
 		}
+
 		seen[m.owner()] = true
 		t := v1alpha1.TemplateLimit{
 			Owner: m.owner(), Revision: operators.Revision(m.Pod), Limit: d.quantity(limit),
@@ -129,6 +143,7 @@ func (c *cluster) recordTemplates(d dimension) {
 			*old = t
 		}
 	}
+
 	if len(want.Templates) > maxTemplates {
 		want.Templates = slices.DeleteFunc(want.Templates, func(t v1alpha1.TemplateLimit) bool { return !seen[t.Owner] })
 		want.Templates = want.Templates[:min(len(want.Templates), maxTemplates)]
@@ -149,22 +164,27 @@ func (c *cluster) initialSize(m *member, d dimension) int64 {
 // followTemplate lets a changed template replace the desired size, unless the database needs more.
 func (c *cluster) followTemplate(d dimension, was, is int64) {
 	want := c.desired(d)
-	limit, need := d.amount(want.Limit), c.need(d)
+	limit := d.amount(want.Limit)
+	need := c.need(d)
 	if d == memory {
 		need = max(need, d.amount(c.size.MemoryNeed))
 		if c.killedRecently() && is <= c.killedLimit() {
 			need = max(need, limit)
 		}
 	}
+
 	need = min(need, max(limit, was))
 	switch {
 	case !d.less(is, need):
-		want.Limit, want.Reason, want.ResetAt = nil, "", kube.MicroTime(c.now)
+		want.Limit = nil
+		want.Reason = ""
+		want.ResetAt = kube.MicroTime(c.now)
 		if d == memory {
 			c.size.Cache = nil
 		}
 	case limit < need:
-		want.Limit, want.Reason = d.quantity(need), string(reasonNeed)
+		want.Limit = d.quantity(need)
+		want.Reason = string(reasonNeed)
 	}
 }
 
@@ -189,6 +209,7 @@ func (c *cluster) recordNeed() {
 			c.size.OOMKilledAt = kube.MicroTime(c.now)
 		}
 	}
+
 	if need, stored := c.need(memory), memory.amount(c.size.MemoryNeed); need > stored+stored/20 ||
 		complete && need < stored/4*3 {
 		c.size.MemoryNeed = memory.quantity(need)
@@ -210,7 +231,8 @@ func (c *cluster) killedLimit() int64 {
 
 // missingCache returns the desired cache size if a member with a memory limit can have it, and has not received it.
 func (c *cluster) missingCache(m *member, limit int64) int64 {
-	cache, desired := memory.amount(c.size.Cache), memory.amount(c.size.Memory.Limit)
+	cache := memory.amount(c.size.Cache)
+	desired := memory.amount(c.size.Memory.Limit)
 	if c.policy.Spec.Autoscale.Cache != v1alpha1.CacheFollow || m.down != nil || cache >= desired ||
 		memory.less(limit, desired) {
 		return 0
@@ -223,7 +245,8 @@ func (c *cluster) missingCache(m *member, limit int64) int64 {
 
 // templateWarning says how to raise a template that is smaller than the lasting size of its cluster, or returns "".
 func (c *cluster) templateWarning(m *member, d dimension) string {
-	want, t := c.desired(d), c.templateOf(m, d)
+	want := c.desired(d)
+	t := c.templateOf(m, d)
 	if t == nil || want.Reason == string(reasonSchedule) || !d.less(d.amount(t.Limit), d.amount(want.Limit)) {
 		return ""
 	}
@@ -243,11 +266,13 @@ func sizesOf(p *v1alpha1.DatabasePolicy, clusters []*cluster) (sizes []v1alpha1.
 			sizes = append(sizes, c.size)
 		}
 	}
+
 	for _, stored := range p.Status.Sizes {
 		if !present[stored.Cluster] {
 			sizes = append(sizes, stored)
 		}
 	}
+
 	sizes = sizes[:min(len(sizes), maxSizes)]
 	slices.SortFunc(sizes, func(a, b v1alpha1.ClusterSize) int { return cmp.Compare(a.Cluster, b.Cluster) })
 	return sizes

@@ -84,7 +84,8 @@ func (c *cluster) goals(d dimension) []*goal {
 		}
 		behind := follows && d.less(g.current, desired.Wanted)
 		if lower.Wanted > 0 && d.less(lower.Wanted, g.current) && !behind {
-			g.Demand, g.obstacle = lower, nil
+			g.Demand = lower
+			g.obstacle = nil
 			if g.measured.Reason == lower.Reason {
 				g.Evidence = g.measured.Evidence
 			}
@@ -104,7 +105,8 @@ func (c *cluster) goals(d dimension) []*goal {
 			g.obstacle = kube.Reject("AboveMaximum", "the limit exceeds %s.max, but only low usage or a manual resize reduces it", d)
 		case g.Reason != state.DemandLowUsage:
 		case !d.less(soon.Wanted, g.current):
-			g.Reason, g.Evidence = soon.Reason, soon.Evidence
+			g.Reason = soon.Reason
+			g.Evidence = soon.Evidence
 		default:
 			g.obstacle = blocker
 		}
@@ -131,7 +133,9 @@ func (c *cluster) restoreCache(g *goal, least state.Demand) bool {
 		return false
 	}
 	g.Wanted = max(g.current, g.amount(c.size.Memory.Limit)) // the kernel rounds limits down
-	g.onlyCache, g.Reason, g.Evidence = true, reasonFollow, fmt.Sprintf("the cluster's cache is %dMi", cache>>20)
+	g.onlyCache = true
+	g.Reason = reasonFollow
+	g.Evidence = fmt.Sprintf("the cluster's cache is %dMi", cache>>20)
 	return true
 }
 
@@ -149,7 +153,8 @@ func (c *cluster) warning(g *goal) string {
 
 func (g *goal) raise(to state.Demand) {
 	if g.less(g.Wanted, to.Wanted) {
-		g.Demand, g.obstacle = to, nil
+		g.Demand = to
+		g.obstacle = nil
 	}
 }
 
@@ -190,12 +195,14 @@ func (c *cluster) decrease(goals []*goal, largest *goal) (lower state.Demand, bl
 	if largest.dimension == memory {
 		lower = c.revertedMemory(largest.current)
 	}
+
 	reverts := lower.Wanted > 0
 	if largest.dimension == memory && c.killedRecently() && (!reverts || c.killedSinceGrowth()) {
 		return state.Demand{}, kube.Reject(string(state.DemandOOMKilled),
 			"memory does not shrink before %s, because a member was OOM-killed",
 			c.size.OOMKilledAt.Add(killBlocksDecrease).Format(time.DateOnly))
 	}
+
 	for _, g := range goals {
 		switch reason := g.measured.Reason; {
 		case reverts && c.toleratesRevert(g, lower):

@@ -34,6 +34,7 @@ func (r *Reconciler) checkGrades(ctx context.Context, c *cluster, g *goal) *kube
 	if err != nil {
 		return notChecked(err)
 	}
+
 	for _, other := range others {
 		for _, o := range other.goals(g.dimension) {
 			if (o.urgent() || o.grows() && !g.starved()) && rank(other.gradeOf(o.member)) > own &&
@@ -51,20 +52,24 @@ func (r *Reconciler) clustersAbove(ctx context.Context, own int, m *member) ([]*
 	if err != nil {
 		return nil, err
 	}
+
 	onNode := map[string]bool{}
 	for _, in := range m.instance.Status.Reply.GetInstances() {
 		onNode[in.GetPolicy()] = true
 	}
+
 	var all []*cluster
 	for i := range policies {
 		p := &policies[i]
 		if !p.Spec.Autoscale.Acts() || rank(p.Spec.Grade) <= own || p.Namespace != m.Pod.Namespace && !onNode[p.Namespace+"/"+p.Name] {
 			continue
 		}
+
 		resizes, err := resizesOf(ctx, r.kube, p)
 		if err != nil {
 			return nil, err
 		}
+
 		clusters, err := r.clustersOf(ctx, p, resizes)
 		if err != nil {
 			return nil, err
@@ -76,7 +81,8 @@ func (r *Reconciler) clustersAbove(ctx context.Context, own int, m *member) ([]*
 
 // competes reports whether the growth of first, a goal of c, has yet to get something that g also needs.
 func (r *Reconciler) competes(c *cluster, first, g *goal, raisesRequest func() bool) bool {
-	node, namespace := first.Pod.Spec.NodeName == g.Pod.Spec.NodeName, first.Pod.Namespace == g.Pod.Namespace
+	node := first.Pod.Spec.NodeName == g.Pod.Spec.NodeName
+	namespace := first.Pod.Namespace == g.Pod.Namespace
 	switch no := r.memoOf(client.ObjectKeyFromObject(c.policy)).growth[first.key()]; {
 	case no == nil: // not attempted yet
 		return node || namespace
@@ -98,6 +104,7 @@ func (r *Reconciler) raisesRequest(ctx context.Context, c *cluster, g *goal) boo
 		r.kube.Live.Get(ctx, client.ObjectKeyFromObject(g.Pod), &pod) != nil {
 		return true
 	}
-	server, name := kube.Container(&pod, g.container()), corev1.ResourceName(g.dimension)
+	server := kube.Container(&pod, g.container())
+	name := corev1.ResourceName(g.dimension)
 	return server == nil || server.Resources.Requests[name].Equal(server.Resources.Limits[name])
 }

@@ -120,7 +120,8 @@ func (h history) targets(m *member) iter.Seq2[*v1alpha1.InstanceResize, *v1alpha
 // lastTarget returns the last result of targets, or nils.
 func (h history) lastTarget(m *member) (last *v1alpha1.InstanceResize, target *v1alpha1.ResizeTargetStatus) {
 	for z, x := range h.targets(m) {
-		last, target = z, x
+		last = z
+		target = x
 	}
 	return last, target
 }
@@ -167,7 +168,8 @@ func lastChange(z *v1alpha1.InstanceResize) time.Time {
 
 // describe names a resize and its state.
 func describe(z *v1alpha1.InstanceResize) string {
-	text, kind := fmt.Sprintf("InstanceResize %q", z.Name), v1alpha1.ResizeComplete
+	text := fmt.Sprintf("InstanceResize %q", z.Name)
+	kind := v1alpha1.ResizeComplete
 	if z.Status.Phase == v1alpha1.ResizeRefused {
 		kind = v1alpha1.ResizeAccepted
 	}
@@ -181,13 +183,15 @@ func describe(z *v1alpha1.InstanceResize) string {
 // latest one for each reason and outcome, each distinct scheduled change of memory, and those that gave a member its
 // limits and its cache.
 func (h history) obsolete(members []*member) (old history) {
-	current, done := map[*v1alpha1.InstanceResize]bool{}, h.completed()
+	current := map[*v1alpha1.InstanceResize]bool{}
+	done := h.completed()
 	for _, some := range []history{done.of(cpu), done.of(memory), done.withCache()} {
 		for _, m := range members {
 			z, _ := some.lastTarget(m)
 			current[z] = true
 		}
 	}
+
 	seen := map[string]bool{}
 	own := h.where(lifecycle.Automatic)
 	for i, z := range slices.Backward(own) {

@@ -60,7 +60,8 @@ func (c *cluster) killedAtLimit(m *member) bool {
 // limitAtExit returns a member's memory limit when its container last ended, and whether a later resize would settle
 // a kill. A small growth does not if the agent asked for it, because that request may be older than the kill.
 func (c *cluster) limitAtExit(m *member) (limit int64, settled bool) {
-	s, current := kube.ContainerStatus(m.Pod, m.container()), c.sizeOf(m, memory)
+	s := kube.ContainerStatus(m.Pod, m.container())
+	current := c.sizeOf(m, memory)
 
 	limit = current
 	if kube.LastExit(s) == nil {
@@ -69,7 +70,8 @@ func (c *cluster) limitAtExit(m *member) (limit int64, settled bool) {
 
 	at := kube.LastExit(s).FinishedAt.Time
 	for z, x := range c.resizes.of(memory).targets(m) {
-		from, to := memory.of(x.From), memory.of(&z.Spec.Resources)
+		from := memory.of(x.From)
+		to := memory.of(&z.Spec.Resources)
 		grew := x.State == crdtypes.TargetVerified && to > from || x.State == crdtypes.TargetRolledBack && to < from
 		if grew && (kube.Exits(s) <= x.Exits || !at.IsZero() && at.Before(kube.TimeOf(x.StartedAt).Add(-time.Second))) {
 			limit = min(limit, from, to)

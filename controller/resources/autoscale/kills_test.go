@@ -20,7 +20,8 @@ const gi = int64(1 << 30)
 func newCluster() *cluster {
 	m := &member{}
 	m.Pod = &corev1.Pod{}
-	m.Pod.Name, m.Pod.UID = "db-0", "uid"
+	m.Pod.Name = "db-0"
+	m.Pod.UID = "uid"
 	m.instance.Instance = &agentpb.Instance{Resources: &agentpb.Resources{MemoryLimitBytes: 2 * gi}}
 	c := &cluster{name: "db", policy: &v1alpha1.DatabasePolicy{}, members: []*member{m}, now: time.Unix(1e9, 0)}
 	c.policy.Spec.Autoscale = &v1alpha1.Autoscale{
@@ -39,12 +40,14 @@ func completeGrowth(c *cluster, reason state.DemandReason, to int64) {
 	m := c.members[0]
 	g := &goal{member: m, dimension: memory, current: c.sizeOf(m, memory), Demand: state.Demand{Reason: reason, Wanted: to}}
 	z := c.newResize(g, to, []string{m.Pod.Name})
-	z.Status.Phase, z.Status.Targets = v1alpha1.ResizeDone, []v1alpha1.ResizeTargetStatus{{
+	z.Status.Phase = v1alpha1.ResizeDone
+	z.Status.Targets = []v1alpha1.ResizeTargetStatus{{
 		UID: string(m.Pod.UID), State: crdtypes.TargetVerified, FinishedAt: kube.MicroTime(c.now),
 		From: &v1alpha1.ResizeResources{Memory: memory.quantity(g.current)},
 	}}
 	m.instance.Resources.MemoryLimitBytes = to
-	c.resizes, c.now = append(c.resizes, z), c.now.Add(time.Hour)
+	c.resizes = append(c.resizes, z)
+	c.now = c.now.Add(time.Hour)
 	c.updateSize()
 }
 
@@ -73,7 +76,8 @@ func TestASmallGrowthDoesNotSettleAKill(t *testing.T) {
 		m := c.members[0]
 		completeGrowth(c, tt.reason, tt.to)
 		c.resizes[0].Status.Targets[0].Exits = 1
-		m.instance.Container, m.Pod.Status.ContainerStatuses = "main", []corev1.ContainerStatus{{
+		m.instance.Container = "main"
+		m.Pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
 			Name: "main", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "OOMKilled"}},
 		}}
 		m.killed = c.killedAtLimit(m)
@@ -110,7 +114,8 @@ func TestGrowthAgainstAKillDoesNotDependOnTheCache(t *testing.T) {
 	} {
 		c := newCluster()
 		a := c.policy.Spec.Autoscale
-		a.Cache, a.Memory.Min = v1alpha1.CacheFollow, a.Memory.Max
+		a.Cache = v1alpha1.CacheFollow
+		a.Memory.Min = a.Memory.Max
 		report(c, reason, 4*gi)
 		g := c.goals(memory)[0]
 		require.True(t, g.grows(), reason)

@@ -31,7 +31,12 @@ func DescribeMetrics(out chan<- *prometheus.Desc) {
 // CollectMetrics exports status.autoscale of a policy.
 func CollectMetrics(p *v1alpha1.DatabasePolicy, out chan<- prometheus.Metric) {
 	for _, row := range p.Status.Autoscale {
-		resources := map[string]*v1alpha1.ScalingStatus{"cpu": row.CPU, "memory": row.Memory, "volume": row.Volume, "log-volume": row.LogVolume}
+		resources := map[string]*v1alpha1.ScalingStatus{
+			"cpu":        row.CPU,
+			"memory":     row.Memory,
+			"volume":     row.Volume,
+			"log-volume": row.LogVolume,
+		}
 		for name, s := range resources {
 			labels := []string{p.Namespace, p.Name, row.Pod, name}
 			if s != nil && s.Wanted != nil {

@@ -21,10 +21,12 @@ const (
 	obstacleBackOff  = "BackOff"
 
 	// These are the delays after a resize that did not complete. They double with each further one.
-	firstRetry, abortRetry                = time.Minute, 15 * time.Minute
-	cpuDecreaseRetry, memoryDecreaseRetry = time.Hour, 24 * time.Hour
-	urgentRetry                           = 10 * time.Second
-	maxDoublings                          = 4
+	firstRetry          = time.Minute
+	abortRetry          = 15 * time.Minute
+	cpuDecreaseRetry    = time.Hour
+	memoryDecreaseRetry = 24 * time.Hour
+	urgentRetry         = 10 * time.Second
+	maxDoublings        = 4
 )
 
 // checkEnabled rejects changes that the policy's mode or MooringConfig forbids.
@@ -108,7 +110,8 @@ func (c *cluster) backOff(failures history, delay time.Duration) *kube.Rejection
 func (c *cluster) checkIdle(g *goal) *kube.Rejection {
 	next := c.newResize(g, g.Wanted, []string{g.Pod.Name})
 	for _, z := range c.resizes.active() {
-		overlap, perPod := lifecycle.Overlap(z, next), lifecycle.AutomaticGrowth(z)
+		overlap := lifecycle.Overlap(z, next)
+		perPod := lifecycle.AutomaticGrowth(z)
 		failed := func(m *member) bool { return m != g.member && m.Unavailable() && m.wasTargetOf(z) }
 		duplicate := perPod && overlap && z.Spec.Target.Pods[0] == g.Pod.Name // it may not have its target yet
 		comesFirst := perPod && !g.starved() && g.down == nil && !slices.ContainsFunc(c.members, failed) ||

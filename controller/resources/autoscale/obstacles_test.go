@@ -24,7 +24,8 @@ func TestRecreatedPodDoesNotInheritABackOff(t *testing.T) {
 		c := newCluster()
 		g := &goal{member: c.members[0], dimension: memory, current: 2 * gi, Demand: state.Demand{Wanted: 4 * gi}}
 		z := c.newResize(g, g.Wanted, []string{g.Pod.Name})
-		g.Pod.CreationTimestamp.Time, z.CreationTimestamp.Time = c.now, c.now.Add(test.afterPod)
+		g.Pod.CreationTimestamp.Time = c.now
+		z.CreationTimestamp.Time = c.now.Add(test.afterPod)
 		z.Status.Phase = v1alpha1.ResizeRefused
 		z.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ResizeAccepted, Reason: test.reason}}
 		c.resizes = history{z}

@@ -32,6 +32,7 @@ func (p *pass) podLimits(stored []v1alpha1.PodLimit) (all []v1alpha1.PodLimit) {
 		if !reapplies(p.policy, d) {
 			continue
 		}
+
 		byPod := map[string]v1alpha1.PodLimit{}
 		for _, l := range stored {
 			if l.Resource == string(d) {
@@ -39,9 +40,11 @@ func (p *pass) podLimits(stored []v1alpha1.PodLimit) (all []v1alpha1.PodLimit) {
 				byPod[l.Pod] = l
 			}
 		}
+
 		finished.of(d).recordLimits(d, byPod)
 		all = slices.AppendSeq(all, maps.Values(byPod))
 	}
+
 	slices.SortStableFunc(all, func(a, b v1alpha1.PodLimit) int {
 		return cmp.Or(b.ResizedAt.Compare(a.ResizedAt.Time), cmp.Compare(a.Pod, b.Pod))
 	})
@@ -54,6 +57,7 @@ func (h history) recordLimits(d dimension, byPod map[string]v1alpha1.PodLimit) {
 	for _, l := range byPod {
 		initial[l.PodUID] = d.amount(l.TemplateLimit)
 	}
+
 	for _, z := range h {
 		for _, x := range z.Status.Targets {
 			initial[x.UID] = cmp.Or(initial[x.UID], d.of(x.From))

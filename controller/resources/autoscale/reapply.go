@@ -41,9 +41,11 @@ func (p *pass) reapply(ctx context.Context, clusters []*cluster, limits []v1alph
 	present := map[string]*corev1.Pod{}
 	for _, c := range clusters {
 		for _, m := range c.members {
-			due, present[m.Pod.Name] = append(due, c.recreations(m, limits)...), m.Pod
+			due = append(due, c.recreations(m, limits)...)
+			present[m.Pod.Name] = m.Pod
 		}
 	}
+
 	slices.SortStableFunc(due, func(a, b *recreation) int {
 		return cmp.Compare(inventory.RoleOrder(a.Role), inventory.RoleOrder(b.Role))
 	})
@@ -52,7 +54,8 @@ func (p *pass) reapply(ctx context.Context, clusters []*cluster, limits []v1alph
 	for _, r := range due {
 		message := blocker
 		if blocker == "" || r.urgent() {
-			next, message = append(next, r.resize.Name), kube.Clip(p.restore(ctx, r))
+			next = append(next, r.resize.Name)
+			message = kube.Clip(p.restore(ctx, r))
 		}
 		if r.shrinks || !r.Unavailable() && !r.urgent() && !r.onlyCache { // a member that has failed delays no growth
 			blocker = message
@@ -83,6 +86,7 @@ func (c *cluster) recreations(m *member, limits []v1alpha1.PodLimit) (all []*rec
 			all = append(all, c.cacheRecreation(m, l)...)
 			continue
 		}
+
 		d := dimension(l.Resource)
 		z, err := c.newAttempt(m, l, limitsAttempt)
 		shrinks := d.less(d.amount(&l.Limit), d.amount(l.TemplateLimit))
@@ -90,8 +94,10 @@ func (c *cluster) recreations(m *member, limits []v1alpha1.PodLimit) (all []*rec
 		if m.Role == "" && !shrinks { // operators label a pod only after its server has started
 			role = ""
 		}
+
 		started := c.resizes.named(z.Name) != nil // it changes the limit that shows the template
-		size, obstacle := c.sizeOf(m, d), ""
+		size := c.sizeOf(m, d)
+		obstacle := ""
 		switch t := &z.Spec.Target; {
 		case !started && d.same(size, d.amount(&l.Limit)):
 			if kube.CheckOriginal(m.Pod) != nil {
@@ -107,6 +113,7 @@ func (c *cluster) recreations(m *member, limits []v1alpha1.PodLimit) (all []*rec
 		case !started && (c.ownerChanged(m, l) || m.sizeKnown() && !d.same(size, d.amount(l.TemplateLimit))):
 			obstacle = "its owner, template or limits have changed"
 		}
+
 		if obstacle != "" {
 			l.Message = fmt.Sprintf("the size of pod %q is not reapplied, because %s. Create a new resize to restore the size",
 				m.Pod.Name, obstacle)
@@ -115,6 +122,7 @@ func (c *cluster) recreations(m *member, limits []v1alpha1.PodLimit) (all []*rec
 		if len(all) == 0 || all[len(all)-1].resize.Name != z.Name { // the limits of one resize are adjacent
 			all = append(all, &recreation{member: m, cluster: c, resize: z})
 		}
+
 		r := all[len(all)-1]
 		r.limits = append(r.limits, l)
 		r.shrinks = r.shrinks || shrinks
@@ -166,7 +174,10 @@ const (
 )
 
 func attemptName(m *member, l *v1alpha1.PodLimit, a attempt) string {
-	const maxPrefix, hashBytes = 44, 5
+	const (
+		maxPrefix = 44
+		hashBytes = 5
+	)
 	hash := sha256.Sum256([]byte(l.ResizeUID + "/" + string(m.Pod.UID) + string(a)))
 	prefix := strings.TrimRight(state.Truncate(m.Pod.Name, maxPrefix, ""), ".-")
 	return fmt.Sprintf("%s-reapply-%x", prefix, hash[:hashBytes])
@@ -180,7 +191,8 @@ func (c *cluster) newAttempt(m *member, l *v1alpha1.PodLimit, a attempt) (*v1alp
 	}}
 	err := json.Unmarshal([]byte(l.Settings), &z.Spec)
 	z.Spec = inherited(&z.Spec)
-	z.Spec.Target.Policy, z.Spec.Target.Pods = c.policy.Name, []string{m.Pod.Name}
+	z.Spec.Target.Policy = c.policy.Name
+	z.Spec.Target.Pods = []string{m.Pod.Name}
 	return z, err
 }
 
@@ -188,11 +200,14 @@ func (c *cluster) newAttempt(m *member, l *v1alpha1.PodLimit, a attempt) (*v1alp
 func (r *recreation) adjustSpec(crashing bool) {
 	s := &r.resize.Spec
 	if !r.shrinks { // the original resize has verified the size
-		s.Soak, s.Approval, s.Target.Role = nil, "", ""
+		s.Soak = nil
+		s.Approval = ""
+		s.Target.Role = ""
 	}
 	if r.grows() {
 		r.resize.Annotations[lifecycle.RestoreAnnotation] = "true"
 	}
+
 	cacheFollowsLater := r.grows() && slices.ContainsFunc(r.limits, func(l *v1alpha1.PodLimit) bool { return l.Cache != nil })
 	if s.Resources.Memory == nil || cacheFollowsLater || r.urgent() || crashing && !r.onlyCache {
 		s.Cache = v1alpha1.CacheLeave
@@ -201,7 +216,8 @@ func (r *recreation) adjustSpec(crashing bool) {
 
 // restore creates the resize of a recreated pod once a dry run passes. It returns a status message.
 func (p *pass) restore(ctx context.Context, r *recreation) string {
-	z, crashing := r.resize, r.crashLoops(p.now())
+	z := r.resize
+	crashing := r.crashLoops(p.now())
 	started := fmt.Sprintf("InstanceResize %q reapplies the size of pod %q", z.Name, r.Pod.Name)
 	waits := fmt.Sprintf("the size of pod %q will be reapplied, but ", r.Pod.Name)
 	other := p.resizes.where(func(z *v1alpha1.InstanceResize) bool {

@@ -147,7 +147,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		uid: p.policy.UID, generation: p.policy.Generation, statusAt: p.before.statusAt, scaled: Scales(p.policy),
 		growth: map[string]*kube.Rejection{}, rejections: map[string]rejection{}, claims: map[claimKey]claimCheck{},
 	}
-	sizes, withSizes := p.loadSizes(ctx), *p.policy
+	sizes := p.loadSizes(ctx)
+	withSizes := *p.policy
 	limits := p.podLimits(sizes.Pods)
 	if !Scales(p.policy) && len(sizes.Pods)+len(limits) == 0 {
 		again, err := p.idle(ctx, name, wasScaled)
@@ -197,8 +198,10 @@ func (p *pass) scaleAll(ctx context.Context, clusters []*cluster) (map[*member]*
 	var goals []*goal
 	for _, c := range clusters {
 		own := append(c.goals(memory), c.goals(cpu)...) // a lack of memory is more dangerous
-		errs, goals = append(errs, p.scale(ctx, c, own)), append(goals, own...)
+		errs = append(errs, p.scale(ctx, c, own))
+		goals = append(goals, own...)
 	}
+
 	p.recordObstacles(goals)
 	rows := statusRows(clusters, goals)
 	for _, c := range clusters {

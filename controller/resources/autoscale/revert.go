@@ -19,6 +19,7 @@ func (c *cluster) toleratesRevert(g *goal, to state.Demand) bool {
 	default:
 		return false
 	}
+
 	// With Follow, the dry run checks the usage with the smaller cache, and that no key is evicted.
 	return c.policy.Spec.Autoscale.Cache == v1alpha1.CacheFollow ||
 		g.instance.GetResources().GetMemoryInUseBytes() <= to.Wanted/100*85
@@ -54,8 +55,10 @@ func (c *cluster) revertedMemory(size int64) (before state.Demand) {
 	if d := c.ineffectiveGrowth(); d != nil {
 		return *d
 	}
+
 	for _, z := range slices.Backward(c.resizes.completed().of(memory)) {
-		from, to := memory.of(z.Status.Targets[0].From), memory.of(&z.Spec.Resources)
+		from := memory.of(z.Status.Targets[0].From)
+		to := memory.of(&z.Spec.Resources)
 		switch reasonOf(z) {
 		case reasonSchedule:
 			// A recreated pod grows from its template's size, so the oldest resize of a period counts.

@@ -34,6 +34,7 @@ func (p *pass) scale(ctx context.Context, c *cluster, goals []*goal) error {
 		} else if g.grows() { // a fault on another member shifts its load to this one
 			blocker = cmp.Or(off, c.checkFaults(g.member))
 		}
+
 		switch no := c.checkWriter(g.member); {
 		case no != nil:
 			g.obstacle = no
@@ -47,6 +48,7 @@ func (p *pass) scale(ctx context.Context, c *cluster, goals []*goal) error {
 			shrinking = append(shrinking, g)
 		}
 	}
+
 	var errs []error
 	for _, z := range c.resizes.active().where(lifecycle.Automatic) {
 		if why := c.outdated(z, goals); why != "" && off == nil {
@@ -56,9 +58,11 @@ func (p *pass) scale(ctx context.Context, c *cluster, goals []*goal) error {
 			c.resizes[slices.Index(c.resizes, z)] = aborted
 		}
 	}
+
 	for _, g := range append(starved, growing...) {
 		g.obstacle = p.grow(ctx, c, g)
 	}
+
 	for _, d := range []dimension{cpu, memory} {
 		p.shrink(ctx, c, slices.DeleteFunc(slices.Clone(shrinking), func(g *goal) bool { return g.dimension != d }))
 	}
@@ -66,7 +70,8 @@ func (p *pass) scale(ctx context.Context, c *cluster, goals []*goal) error {
 }
 
 func (p *pass) grow(ctx context.Context, c *cluster, g *goal) *kube.Rejection {
-	failed, delay := c.failedGrowth(g), firstRetry
+	failed := c.failedGrowth(g)
+	delay := firstRetry
 	if g.starved() || g.down != nil {
 		delay = urgentRetry
 	}
@@ -76,9 +81,11 @@ func (p *pass) grow(ctx context.Context, c *cluster, g *goal) *kube.Rejection {
 	if no := p.checkGrades(ctx, c, g); no != nil {
 		return no
 	}
+
 	if no := p.withdrawPending(ctx, c, g); no != nil {
 		return no
 	}
+
 	size := g.Wanted
 	// The kubelet may count more than the dry run does.
 	if z := failed.last(); z != nil && g.starved() && z.Status.Phase == v1alpha1.ResizeRolledBack {
@@ -94,6 +101,7 @@ func (p *pass) withdrawPending(ctx context.Context, c *cluster, g *goal) *kube.R
 	if kube.PendingResize(g.Pod) == nil || x != nil && x.State == crdtypes.TargetResizing {
 		return nil // a running resize withdraws its own request
 	}
+
 	names := []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceName(g.dimension)}
 	if changed, err := p.validator.Withdraw(ctx, g.Pod, g.container(), names); err != nil {
 		return notChecked(fmt.Errorf("withdraw the pending resize of pod %q: %w", g.Pod.Name, err))
@@ -109,15 +117,18 @@ func (p *pass) shrink(ctx context.Context, c *cluster, goals []*goal) {
 	if len(goals) == 0 {
 		return
 	}
+
 	var pods []string
 	for _, g := range goals {
 		pods = append(pods, g.Pod.Name)
 	}
+
 	smallest := slices.MinFunc(goals, func(a, b *goal) int { return cmp.Compare(a.current, b.current) })
 	no := cmp.Or(c.checkIdle(smallest), c.mayShrink(smallest.dimension, smallest.Reason))
 	if no == nil {
 		no = p.attempt(ctx, c, smallest, c.nextDecrease(smallest), pods)
 	}
+
 	for _, g := range goals {
 		g.obstacle = no
 	}
@@ -160,6 +171,7 @@ func (p *pass) unlessRejected(key string, retrySoon bool, try func() *kube.Rejec
 			last.until = p.now().Add(retryInterval)
 		}
 	}
+
 	p.after.rejections[key] = last
 	return last.Rejection
 }
@@ -174,6 +186,7 @@ func (p *pass) start(ctx context.Context, c *cluster, g *goal, size int64, pods 
 		z.Spec.Cache = v1alpha1.CacheLeave // the limit must not wait for a login
 		no = p.dryRun(ctx, c, z)
 	}
+
 	// A measured size is an estimate, so a part of the change also helps.
 	for estimate := g.starved() || g.Reason == state.DemandLowUsage; no != nil; no = p.dryRun(ctx, c, z) {
 		if no.Fits > 0 {
@@ -189,12 +202,14 @@ func (p *pass) start(ctx context.Context, c *cluster, g *goal, size int64, pods 
 		}
 		z = c.newResize(g, size, pods)
 	}
+
 	if no := p.create(ctx, c, z); no != nil {
 		return no
 	}
 	if g.down != nil {
 		p.validator.Expedite(ctx, z, g.Pod, g.down.Name)
 	}
+
 	p.event(z, corev1.EventTypeNormal, "Autoscaling", "%s of %s from %s to %s (InstanceResize %q): %s",
 		g.dimension, strings.Join(kube.ClipList(pods, 8), ", "), g.quantity(g.current), g.quantity(size), z.Name, g.Evidence)
 	return kube.Reject(obstacleResizing, "%s", describe(z))
@@ -208,7 +223,8 @@ func (p *pass) create(ctx context.Context, c *cluster, z *v1alpha1.InstanceResiz
 	if err := p.kube.Create(ctx, z); err != nil {
 		return notChecked(fmt.Errorf("create the resize: %w", err))
 	}
-	p.resizes, c.resizes = append(p.resizes, z), append(c.resizes, z)
+	p.resizes = append(p.resizes, z)
+	c.resizes = append(c.resizes, z)
 	return nil
 }
 
@@ -227,6 +243,7 @@ func (p *pass) dryRun(ctx context.Context, c *cluster, z *v1alpha1.InstanceResiz
 	} else if blocker != "" {
 		return kube.RejectBusy("Waiting", "%s", blocker)
 	}
+
 	no, err := p.validator.Validate(ctx, z)
 	if err != nil {
 		return notChecked(err)
@@ -252,10 +269,12 @@ func (p *pass) checkCacheCurrent(ctx context.Context) *kube.Rejection {
 }
 
 func (c *cluster) newResize(g *goal, size int64, pods []string) *v1alpha1.InstanceResize {
-	p, direction := c.policy, lifecycle.Shrink
+	p := c.policy
+	direction := lifecycle.Shrink
 	if g.grows() {
 		direction = lifecycle.Grow
 	}
+
 	z := &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{
 		Namespace:       p.Namespace,
 		GenerateName:    strings.TrimRight(state.Truncate(p.Name, 48, ""), ".-") + "-" + direction + "-",
@@ -266,6 +285,7 @@ func (c *cluster) newResize(g *goal, size int64, pods []string) *v1alpha1.Instan
 	if c.restores(g) {
 		z.Annotations[lifecycle.RestoreAnnotation] = "true"
 	}
+
 	z.Spec.Target = v1alpha1.ResizeTarget{Policy: p.Name, Cluster: c.name, Pods: pods}
 	if !g.grows() {
 		z.Spec.AcceptRisks = p.Spec.Autoscale.AcceptRisks
@@ -273,9 +293,11 @@ func (c *cluster) newResize(g *goal, size int64, pods []string) *v1alpha1.Instan
 	if g.dimension == cpu {
 		z.Spec.Resources.CPU = cpu.quantity(size)
 	} else {
-		z.Spec.Resources.Memory, z.Spec.Cache = memory.quantity(size), c.cacheHandling(g)
+		z.Spec.Resources.Memory = memory.quantity(size)
+		z.Spec.Cache = c.cacheHandling(g)
 		if g.Reason == reasonFollow && c.missingCache(g.member, size) > 0 {
-			z.Spec.Cache, z.Annotations[lifecycle.CacheAnnotation] = v1alpha1.CacheFollow, fmt.Sprint(c.size.Cache.Value())
+			z.Annotations[lifecycle.CacheAnnotation] = fmt.Sprint(c.size.Cache.Value())
+			z.Spec.Cache = v1alpha1.CacheFollow
 		}
 	}
 	return z

@@ -17,7 +17,10 @@ import (
 
 // The status is written at most once per statusPause. Measurements change constantly, so they alone cause a write only
 // once per evidencePause.
-const statusPause, evidencePause = 2 * time.Second, 5 * time.Minute
+const (
+	statusPause   = 2 * time.Second
+	evidencePause = 5 * time.Minute
+)
 
 func statusRows(clusters []*cluster, goals []*goal) map[*member]*v1alpha1.AutoscaleStatus {
 	rows := map[*member]*v1alpha1.AutoscaleStatus{}
@@ -26,10 +29,12 @@ func statusRows(clusters []*cluster, goals []*goal) map[*member]*v1alpha1.Autosc
 			rows[m] = &v1alpha1.AutoscaleStatus{Pod: m.Pod.Name}
 		}
 	}
+
 	for _, g := range goals {
 		row := rows[g.member]
 		s := scalingStatus(g.dimension, g.current, g.Demand, g.obstacle)
-		s.Warning, *pick(g.dimension, &row.CPU, &row.Memory) = kube.Clip(g.warning), s
+		s.Warning = kube.Clip(g.warning)
+		*pick(g.dimension, &row.CPU, &row.Memory) = s
 	}
 	return rows
 }
@@ -40,7 +45,8 @@ func scalingStatus(unit dimension, current int64, d state.Demand, obstacle *kube
 		Reason: kube.Truncate(string(d.Reason), 64), Evidence: kube.Clip(d.Evidence),
 	}
 	if obstacle != nil {
-		s.Obstacle, s.Message = obstacle.Reason, kube.Clip(obstacle.Message)
+		s.Obstacle = obstacle.Reason
+		s.Message = kube.Clip(obstacle.Message)
 	}
 	return s
 }
@@ -52,12 +58,14 @@ func (p *pass) writeStatus(
 	for _, row := range byMember {
 		rows = append(rows, *row)
 	}
+
 	slices.SortFunc(rows, func(a, b v1alpha1.AutoscaleStatus) int { return cmp.Compare(a.Pod, b.Pod) })
 	for i := len(rows) - 1; i >= 0 && len(rows) > v1alpha1.MaxTargets; i-- {
 		if !slices.ContainsFunc(resourcesOf(&rows[i]), suffers) { // the alert needs the others
 			rows = slices.Delete(rows, i, i+1)
 		}
 	}
+
 	rows = rows[:min(len(rows), v1alpha1.MaxTargets)]
 	sameSizes := equality.Semantic.DeepEqual(p.policy.Status.Sizes, sizes)
 	switch old, age := p.policy.Status.Autoscale, p.now().Sub(p.before.statusAt); {
@@ -67,11 +75,14 @@ func (p *pass) writeStatus(
 		p.requeue = statusPause
 		return nil
 	}
+
 	after := p.policy.DeepCopy()
-	after.Status.Autoscale, after.Status.Sizes = rows, sizes
+	after.Status.Autoscale = rows
+	after.Status.Sizes = sizes
 	if err := p.kube.WriteStatus(ctx, p.policy, after); err != nil {
 		return err
 	}
+
 	p.after.statusAt = p.now()
 	return nil
 }
@@ -89,6 +100,7 @@ func outline(rows []v1alpha1.AutoscaleStatus) string {
 			if s == nil {
 				continue
 			}
+
 			fmt.Fprintln(&b, s.Current, s.Reason, s.Obstacle, s.Warning)
 			if s.Reason != string(state.DemandLowUsage) {
 				fmt.Fprintln(&b, s.Wanted)

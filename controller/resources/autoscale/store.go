@@ -42,10 +42,12 @@ func (p *pass) loadSizes(ctx context.Context) v1alpha1.DatabaseSizeSpec {
 	if !p.now().Before(p.before.store.until) {
 		p.readStore(ctx)
 	}
+
 	sizes := v1alpha1.DatabaseSizeSpec{Engine: string(p.policy.Spec.Engine)}
 	if stored := &p.after.store.object.Spec; stored.Engine == sizes.Engine {
 		stored.DeepCopyInto(&sizes)
 	}
+
 	for _, shown := range p.policy.Status.Sizes {
 		i := slices.IndexFunc(sizes.Clusters, func(s v1alpha1.ClusterSize) bool { return s.Cluster == shown.Cluster })
 		if i < 0 {
@@ -68,6 +70,7 @@ func (p *pass) readStore(ctx context.Context) {
 	case age < restoreTakes:
 		s.until = p.now().Add(pollInterval)
 	}
+
 	if err := p.kube.Live.Get(ctx, client.ObjectKeyFromObject(p.policy), &s.object); client.IgnoreNotFound(err) != nil {
 		p.storeFailed(err)
 		return
@@ -81,7 +84,8 @@ func (p *pass) storeFailed(err error) {
 		p.event(nil, corev1.EventTypeWarning, "SizesNotStored",
 			"the sizes will not outlive this policy: %s; check that the CRDs and roles are from this release", err)
 	}
-	p.after.store.failed, p.after.store.until = true, p.now().Add(rejectionLasts)
+	p.after.store.until = p.now().Add(rejectionLasts)
+	p.after.store.failed = true
 }
 
 func hasLimit(s v1alpha1.ClusterSize) bool { return s.CPU.Limit != nil || s.Memory.Limit != nil }
@@ -94,21 +98,26 @@ func (p *pass) saveSizes(ctx context.Context, sizes v1alpha1.DatabaseSizeSpec) {
 	if s.failed || !exists && empty || equality.Semantic.DeepEqual(s.object.Spec, sizes) {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	object := s.object.DeepCopy()
-	object.Namespace, object.Name, object.Spec = p.policy.Namespace, p.policy.Name, *sizes.DeepCopy()
+	object.Namespace = p.policy.Namespace
+	object.Name = p.policy.Name
+	object.Spec = *sizes.DeepCopy()
 	var err error
 	if exists {
 		err = p.kube.Update(ctx, object)
 	} else {
 		err = p.kube.Create(ctx, object)
 	}
+
 	switch {
 	case err == nil:
 		s.object = *object
 	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err), exists && apierrors.IsNotFound(err):
-		s.until, p.requeue = time.Time{}, retryInterval
+		s.until = time.Time{}
+		p.requeue = retryInterval
 	default:
 		p.storeFailed(err)
 	}
@@ -121,7 +130,8 @@ func (p *pass) forgetSizes(ctx context.Context, last memo) error {
 		return nil
 	}
 	var object v1alpha1.DatabaseSize
-	object.Namespace, object.Name = p.policy.Namespace, p.policy.Name
+	object.Namespace = p.policy.Namespace
+	object.Name = p.policy.Name
 	if err := p.kube.Delete(ctx, &object); client.IgnoreNotFound(err) != nil && !meta.IsNoMatchError(err) {
 		return fmt.Errorf("delete the stored sizes: %w", err)
 	}

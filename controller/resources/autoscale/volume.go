@@ -37,7 +37,10 @@ const (
 )
 
 // The directories whose volumes are expanded, by their names in agentpb.Volume.
-const dataDirectory, logDirectory = "data", "log"
+const (
+	dataDirectory = "data"
+	logDirectory  = "log"
+)
 
 // claimKey identifies the claim of a pod's directory.
 type claimKey struct {
@@ -90,11 +93,13 @@ func (p *pass) scaleVolume(
 	if peer := p.peerVolume(c, m, directory, check); peer.Wanted > measured.Wanted {
 		measured = peer
 	}
+
 	fault := c.checkFaults(c.members...) // a drill must cause nothing that cannot be undone
 	wanted, apply, limited := volumeGoal(spec, measured, fault)
 	if spec.Volume == nil && (spec.Autoscale == nil || spec.Autoscale.Volume == nil) {
 		return scalingStatus(memory, size>>20<<20, measured, limited)
 	}
+
 	switch {
 	case check.wanted == apply.Wanted && check.fileSystem == size && c.now.Before(check.until):
 	case p.claimsRead < claimsPerPass:
@@ -103,6 +108,7 @@ func (p *pass) scaleVolume(
 	default:
 		p.requeue = retryInterval
 	}
+
 	p.after.claims[key] = check
 	if wanted.Wanted <= check.capacity {
 		wanted = measured
@@ -143,7 +149,8 @@ func (m *member) volume(directory string) *agentpb.Volume {
 
 // separateLog returns the measurements of a member's log directory if that has a file system of its own, or nil.
 func (m *member) separateLog() *agentpb.Volume {
-	data, log := m.volume(dataDirectory), m.volume(logDirectory)
+	data := m.volume(dataDirectory)
+	log := m.volume(logDirectory)
 	if data == nil || log.GetDemand() == nil || trends.SameFileSystem(data, log) {
 		return nil
 	}
@@ -154,9 +161,11 @@ func (m *member) separateLog() *agentpb.Volume {
 // volumeDemand returns what the volume of a member's directory needs, and the size of its file system if that is
 // measured. volume is the name of its PersistentVolume.
 func (m *member) volumeDemand(directory, volume string) (state.Demand, int64) {
-	demand, size := m.instance.GetAutoscale().GetVolume(), m.instance.GetAutoscale().GetVolumeBytes()
+	demand := m.instance.GetAutoscale().GetVolume()
+	size := m.instance.GetAutoscale().GetVolumeBytes()
 	if directory == logDirectory {
-		demand, size = m.separateLog().GetDemand(), m.separateLog().GetSizeBytes()
+		demand = m.separateLog().GetDemand()
+		size = m.separateLog().GetSizeBytes()
 	}
 
 	for _, v := range m.instance.Status.Reply.GetIdleVolumes() {
@@ -179,10 +188,12 @@ func (p *pass) peerVolume(c *cluster, m *member, directory string, own claimChec
 		strings.HasSuffix(m.Pod.Labels["app.kubernetes.io/component"], "arbiter") {
 		return want
 	}
+
 	for _, peer := range c.members {
 		claim := p.before.claims[claimKey{peer.Pod.UID, directory}]
 		for _, v := range peer.instance.GetVolumes() {
-			used, shared := v.GetSizeBytes()-v.GetAvailableBytes(), v.GetSizeBytes() > claim.capacity/10*11
+			used := v.GetSizeBytes() - v.GetAvailableBytes()
+			shared := v.GetSizeBytes() > claim.capacity/10*11
 			if v.GetDirectory() == directory && !shared && used > own.capacity/2 &&
 				claim.capacity > max(own.capacity, want.Wanted) {
 				want = state.Demand{Wanted: claim.capacity, Reason: reasonFollow,
@@ -206,12 +217,15 @@ func volumeGoal(
 		limited = fault
 	case measured.Wanted > a.Volume.Max.Value():
 		wanted.Wanted = a.Volume.Max.Value()
-		apply, limited = wanted, kube.Reject("AtMaximum", "the volume needs more than volume.max of %s", &a.Volume.Max)
+		apply = wanted
+		limited = kube.Reject("AtMaximum", "the volume needs more than volume.max of %s", &a.Volume.Max)
 	default:
 		apply = wanted
 	}
+
 	if v, a := spec.Volume, spec.Autoscale; v != nil && a != nil && a.Volume != nil && v.Size.Cmp(a.Volume.Max) > 0 {
-		limited = kube.Reject("AboveMaximum", "spec.volume.size of %s exceeds spec.autoscale.volume.max of %s: change one of them", &v.Size, &a.Volume.Max)
+		limited = kube.Reject("AboveMaximum", "spec.volume.size of %s exceeds spec.autoscale.volume.max of %s: change one of them", &v.Size,
+			&a.Volume.Max)
 	} else if v != nil && v.Size.Value() > apply.Wanted {
 		apply = state.Demand{Wanted: v.Size.Value(), Reason: reasonRequested, Evidence: "spec.volume.size is " + v.Size.String()}
 	}
@@ -227,16 +241,19 @@ func (p *pass) checkClaim(
 ) claimCheck {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
-	last, check := p.before.claims[claimKey{m.Pod.UID, directory}], claimCheck{wanted: want.Wanted, fileSystem: fileSystem}
+	last := p.before.claims[claimKey{m.Pod.UID, directory}]
+	check := claimCheck{wanted: want.Wanted, fileSystem: fileSystem}
 	claim, no := p.claimOf(ctx, c, m, directory)
 	if no == nil {
 		check.capacity = claim.Status.Capacity.Storage().Value()
-		check.volume, check.created = claim.Spec.VolumeName, claim.CreationTimestamp.Time
+		check.volume = claim.Spec.VolumeName
+		check.created = claim.CreationTimestamp.Time
 		no = p.verify(ctx, claim, check.fileSystem)
 		if want.Reason == reasonRequested && want.Wanted > max(check.capacity, claim.Spec.Resources.Requests.Storage().Value()) {
 			no = nil // a request does not wait for an earlier expansion
 		}
 	}
+
 	if no == nil && want.Wanted > check.capacity {
 		no = checkClaimOwner(&p.policy.Spec, m)
 	}
@@ -246,6 +263,7 @@ func (p *pass) checkClaim(
 	if no == nil && want.Wanted > check.capacity { // the claim's request is then smaller too
 		no = p.expand(ctx, m, claim, want, check.fileSystem)
 	}
+
 	interval := claimInterval
 	switch {
 	case no == nil:
@@ -254,22 +272,29 @@ func (p *pass) checkClaim(
 	case no.Transient, want.Wanted > check.capacity:
 		interval = rejectionLasts
 	}
-	check.obstacle, check.until = no, p.now().Add(interval)
+
+	check.obstacle = no
+	check.until = p.now().Add(interval)
 	return check
 }
 
-func (p *pass) expand(ctx context.Context, m *member, claim *corev1.PersistentVolumeClaim, want state.Demand, fileSystem int64) *kube.Rejection {
-	from, to := claim.Status.Capacity.Storage(), memory.quantity(want.Wanted)
+func (p *pass) expand(
+	ctx context.Context, m *member, claim *corev1.PersistentVolumeClaim, want state.Demand, fileSystem int64,
+) *kube.Rejection {
+	from := claim.Status.Capacity.Storage()
+	to := memory.quantity(want.Wanted)
 	if no := p.checkEnabled(ctx, true); no != nil {
 		return no
 	}
 	if want.Reason != reasonRequested && fileSystem > from.Value()/10*11 {
 		return kube.Reject("SharedFileSystem", "the file system is larger than claim %q, so expanding the claim would not help", claim.Name)
 	}
+
 	no := p.checkDisk(ctx, m, claim, want.Wanted)
 	if no != nil {
 		return no
 	}
+
 	record, _ := json.Marshal(expansion{cmp.Or(fileSystem, from.Value()), metav1.NewTime(p.now())}) // cannot fail
 	after := claim.DeepCopy()
 	metav1.SetMetaDataAnnotation(&after.ObjectMeta, expansionAnnotation, string(record))
@@ -281,6 +306,7 @@ func (p *pass) expand(ctx context.Context, m *member, claim *corev1.PersistentVo
 	case err != nil:
 		return notChecked(fmt.Errorf("expand claim %q: %w", claim.Name, err))
 	}
+
 	p.trail.LogExpansion(p.policy, want.Reason == reasonRequested, fmt.Sprintf("claim %q from %s to %s", claim.Name, from, to))
 	p.event(after, corev1.EventTypeNormal, "ExpandingVolume", "claim %q from %s to %s: %s", claim.Name, from, to, want.Evidence)
 	return kube.RejectTransient(obstacleExpanding, "%s", progress(after))
@@ -301,11 +327,13 @@ func (p *pass) verify(ctx context.Context, claim *corev1.PersistentVolumeClaim, 
 	case !own:
 		return nil
 	}
+
 	patch := client.MergeFromWithOptions(claim.DeepCopy(), client.MergeFromWithOptimisticLock{})
 	delete(claim.Annotations, expansionAnnotation)
 	if err := p.kube.Patch(ctx, claim, patch); err != nil {
 		return notChecked(fmt.Errorf("update claim %q: %w", claim.Name, err))
 	}
+
 	p.event(claim, corev1.EventTypeNormal, "VolumeExpanded", "the file system of claim %q grew from %s to %s",
 		claim.Name, memory.quantity(before.FileSystemBytes>>20<<20), memory.quantity(fileSystem>>20<<20))
 	return nil

@@ -121,6 +121,7 @@ func (c *Cluster) candidates(terms []corev1.NodeSelectorTerm) []*Node {
 	if len(terms) != 1 {
 		return nodes
 	}
+
 	for _, e := range terms[0].MatchExpressions {
 		if e.Operator != corev1.NodeSelectorOpIn || len(e.Values) != 1 {
 			continue

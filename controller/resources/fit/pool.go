@@ -107,7 +107,8 @@ func (s *Search) checkAdmission(n *Node) query.FitAnswer {
 	committed.add(member.Size, 1)
 	resource, blue := pool.Above((*agentpb.PoolPlace).GetBlue, committed)
 	if resource != "" {
-		return doesNotFit(fmt.Sprintf("it would exceed the blue threshold of pool %s for %s (%.0f%%)", pool.Object.Name, resource, 100*blue))
+		return doesNotFit(fmt.Sprintf("it would exceed the blue threshold of pool %s for %s (%.0f%%)", pool.Object.Name, resource,
+			100*blue))
 	}
 
 	holds := func(numa *agentpb.PoolPlace) bool {

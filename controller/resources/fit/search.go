@@ -99,6 +99,7 @@ func (s *Search) checkPod(n *Node) query.FitAnswer {
 			return answer
 		}
 	}
+
 	if s.Pod.unmodelled != "" {
 		return unknown("Mooring cannot check " + s.Pod.unmodelled)
 	}
@@ -160,6 +161,7 @@ func (s *Search) All() []query.NodeFit {
 			})
 		}
 	}
+
 	slices.SortStableFunc(all, func(a, b query.NodeFit) int { return Compare(a.FitAnswer, b.FitAnswer) })
 	return all
 }

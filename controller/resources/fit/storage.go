@@ -58,21 +58,27 @@ func newStorage(c *Cluster, o StorageObjects) *Storage {
 		claim := &o.Claims[i]
 		s.claims[keyOf(claim.Namespace, claim.Name)] = claim
 	}
+
 	for i := range o.Volumes {
 		s.addVolume(c, &o.Volumes[i])
 	}
+
 	for i := range o.Classes {
 		s.addClass(&o.Classes[i])
 	}
+
 	for i := range o.Drivers {
 		s.tracked[o.Drivers[i].Name] = ptr.Deref(o.Drivers[i].Spec.StorageCapacity, false)
 	}
+
 	for i := range o.CSINodes {
 		s.addLimits(&o.CSINodes[i])
 	}
+
 	for i := range o.Capacities {
 		s.addCapacity(c, &o.Capacities[i])
 	}
+
 	for _, n := range c.Nodes {
 		s.countAttached(n)
 	}

@@ -64,6 +64,7 @@ func verb[Q, A any](x *Extender, ready func() bool, answer func(context.Context,
 			http.Error(out, "the controller is not ready", http.StatusServiceUnavailable)
 			return
 		}
+
 		var q Q
 		var a *A
 		err := json.NewDecoder(http.MaxBytesReader(out, in.Body, maxRequestBytes)).Decode(&q)
@@ -72,11 +73,13 @@ func verb[Q, A any](x *Extender, ready func() bool, answer func(context.Context,
 		}
 		if err != nil {
 			// The scheduler logs the HTTP status but not the body.
-			x.log.Warn("failed to answer a scheduler request; the scheduler continues without the extender", "component", "extender", "verb", in.URL.Path, "err", err)
+			x.log.Warn("failed to answer a scheduler request; the scheduler continues without the extender", "component", "extender",
+				"verb", in.URL.Path, "err", err)
 			x.scheduled.WithLabelValues("unknown").Inc()
 			http.Error(out, err.Error(), http.StatusInternalServerError)
 			return
 		}
+
 		out.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(out).Encode(a) // fails only if the scheduler has stopped waiting
 	}

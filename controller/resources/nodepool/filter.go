@@ -38,6 +38,7 @@ func (f *Filter) Exclude(ctx context.Context, pod *corev1.Pod, nodes []string) (
 	if policy == nil {
 		return nil, "undeclared", err
 	}
+
 	closed = map[string]string{}
 	for _, node := range nodes {
 		why, err := f.whyExcluded(ctx, node, pod, policy)
@@ -48,6 +49,7 @@ func (f *Filter) Exclude(ctx context.Context, pod *corev1.Pod, nodes []string) (
 			closed[node] = why
 		}
 	}
+
 	if len(closed) == 0 || len(closed) < len(nodes) {
 		return closed, "open", nil
 	}
@@ -144,13 +146,16 @@ func (f *Filter) isNew(ctx context.Context, pod *corev1.Pod) (bool, error) {
 	if pod.Annotations[v1alpha1.LetInAnnotation] == "true" {
 		return false, nil
 	}
+
 	claims := false
 	for _, v := range pod.Spec.Volumes {
 		if v.PersistentVolumeClaim == nil {
 			continue
 		}
+
 		var claim corev1.PersistentVolumeClaim
-		if err := f.kube.Live.Get(ctx, types.NamespacedName{Namespace: pod.Namespace, Name: v.PersistentVolumeClaim.ClaimName}, &claim); err != nil {
+		if err := f.kube.Live.Get(ctx, types.NamespacedName{Namespace: pod.Namespace, Name: v.PersistentVolumeClaim.ClaimName},
+			&claim); err != nil {
 			return false, fmt.Errorf("read claim %q of pod %q: %w", v.PersistentVolumeClaim.ClaimName, pod.Name, err)
 		}
 		if claim.Spec.VolumeName != "" || claim.Spec.DataSourceRef != nil { // the API server copies dataSource to dataSourceRef

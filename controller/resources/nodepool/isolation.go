@@ -20,11 +20,14 @@ func (t *statusBuilder) addIsolation(node string, sent *agentpb.IsolationRules, 
 	if want == nil {
 		return
 	}
+
 	// Grades depend on the node's pods, and the kill switch turns throttling off.
-	want.Grades, want.Throttle = sent.GetGrades(), want.GetThrottle() && sent.GetThrottle()
+	want.Grades = sent.GetGrades()
+	want.Throttle = want.GetThrottle() && sent.GetThrottle()
 	if proto.Equal(want, sent) && s.GetIsolationPool() == t.p.Name {
 		t.isolated++
 	}
+
 	for _, in := range s.GetInstances() {
 		for _, problem := range in.GetIsolation().GetUnenforced() {
 			t.unenforced = append(t.unenforced, fmt.Sprintf("%s/%s on %q: %s", in.GetNamespace(), in.GetPod(), node, problem))
@@ -39,17 +42,22 @@ func (t *statusBuilder) concludeIsolation() (pending bool) {
 		meta.RemoveStatusCondition(&st.Conditions, v1alpha1.ConditionIsolated)
 		return false
 	}
-	status, reason := metav1.ConditionFalse, "NotInForce"
+
+	status := metav1.ConditionFalse
+	reason := "NotInForce"
 	message := fmt.Sprintf("the agents on %d of %d nodes have applied spec.isolation", t.isolated, st.Nodes)
 	pending = t.isolated < st.Nodes
 	switch {
 	case len(t.unenforced) > 0:
-		reason, message = "NotEnforced", message+", except: "+strings.Join(kube.ClipList(t.unenforced, 8), "; ")
+		reason = "NotEnforced"
+		message = message + ", except: " + strings.Join(kube.ClipList(t.unenforced, 8), "; ")
 	case pending:
 		message += "; if this lasts, check the Applied condition"
 	default:
-		status, reason = metav1.ConditionTrue, "Enforced"
+		status = metav1.ConditionTrue
+		reason = "Enforced"
 	}
+
 	meta.SetStatusCondition(&st.Conditions,
 		kube.Condition(v1alpha1.ConditionIsolated, status, t.p.Generation, reason, kube.Clip(message)))
 	return pending

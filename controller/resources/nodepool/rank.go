@@ -37,11 +37,14 @@ func (f *Filter) Rank(ctx context.Context, pod *corev1.Pod, nodes []string) (map
 	if policy == nil {
 		return nil, err
 	}
+
 	members, err := inventory.Members(ctx, f.kube, policy)
 	if err != nil {
 		return nil, err
 	}
-	own, occupied := inventory.NewMember(policy, pod), map[string]bool{}
+
+	own := inventory.NewMember(policy, pod)
+	occupied := map[string]bool{}
 	var expected week
 	for _, m := range members {
 		if own.Cluster == "" || !own.MayShareShard(m) || m.Pod.Name == pod.Name {
@@ -54,6 +57,7 @@ func (f *Filter) Rank(ctx context.Context, pod *corev1.Pod, nodes []string) (map
 			expected[h] = max(expected[h], used)
 		}
 	}
+
 	scores := make(map[string]int64, len(nodes))
 	for _, node := range nodes {
 		s, err := inventory.Connected(f.agents.Status(node))
@@ -76,6 +80,7 @@ func absorbed(added *week, instances []*agentpb.Instance) float64 {
 	if peak == 0 {
 		return 0
 	}
+
 	var before week
 	after := *added
 	for _, in := range instances {

@@ -70,13 +70,20 @@ func (t *statusBuilder) addLastMove(node string, s *agentpb.StatusReply) {
 		}
 		return
 	}
+
 	last := s.GetPool().GetLast()
 	if !last.GetBegan().IsValid() || last.GetBegan().GetSeconds() <= 0 {
 		return // there was no move, or the API server would reject its time
 	}
+
 	m := v1alpha1.PoolMove{
-		Node: node, Instance: kube.Clip(last.GetInstance()), From: last.GetFrom(), To: last.GetTo(),
-		StartedAt: metav1.NewTime(last.GetBegan().AsTime().Truncate(time.Second)), State: v1alpha1.MoveMoved, Message: kube.Clip(last.GetError()),
+		Node:      node,
+		Instance:  kube.Clip(last.GetInstance()),
+		From:      last.GetFrom(),
+		To:        last.GetTo(),
+		StartedAt: metav1.NewTime(last.GetBegan().AsTime().Truncate(time.Second)),
+		State:     v1alpha1.MoveMoved,
+		Message:   kube.Clip(last.GetError()),
 	}
 	if last.GetMoving() {
 		m.State = v1alpha1.MoveMoving
@@ -84,7 +91,9 @@ func (t *statusBuilder) addLastMove(node string, s *agentpb.StatusReply) {
 		m.State = v1alpha1.MoveFailed
 	} else { // the latencies are stable only after the move
 		impact := last.GetClients()
-		m.P99Before, m.P99During, m.P99After = p99Of(impact.GetBefore()), p99Of(impact.GetDuring()), p99Of(impact.GetAfter())
+		m.P99Before = p99Of(impact.GetBefore())
+		m.P99During = p99Of(impact.GetDuring())
+		m.P99After = p99Of(impact.GetAfter())
 	}
 	st.Moves = append(st.Moves, m)
 }
@@ -124,7 +133,10 @@ func (rb *rebalancer) rebalance(ctx context.Context, t *statusBuilder) error {
 		meta.RemoveStatusCondition(&st.Conditions, v1alpha1.PoolBalanced)
 		return nil
 	}
-	is, reason, message := metav1.ConditionFalse, "Waiting", ""
+
+	is := metav1.ConditionFalse
+	reason := "Waiting"
+	message := ""
 	i := slices.IndexFunc(st.Moves, func(m v1alpha1.PoolMove) bool {
 		_, err := inventory.Connected(rb.agents.Status(m.Node))
 		return m.State == v1alpha1.MoveMoving && (err == nil || rb.now().Sub(m.StartedAt.Time) < moveTimeout)
@@ -135,15 +147,20 @@ func (rb *rebalancer) rebalance(ctx context.Context, t *statusBuilder) error {
 			failed = append(failed, m.StartedAt.Time)
 		}
 	}
+
 	switch {
 	case i >= 0:
-		reason, message = "Moving", moveText(&st.Moves[i])
+		reason = "Moving"
+		message = moveText(&st.Moves[i])
 	case len(t.proposals) == 0:
-		is, reason, message = metav1.ConditionTrue, "Balanced", "no agent proposes to move an instance to another NUMA node"
+		is = metav1.ConditionTrue
+		reason = "Balanced"
+		message = "no agent proposes to move an instance to another NUMA node"
 	case rb.term.Waited(time.Time{}) < startupDelay:
 		message = "this controller has just become the leader and is checking for moves in progress"
 	case len(failed) >= maxFailures:
-		message = fmt.Sprintf("%d moves failed in the last 24 hours (see status.moves): rebalancing is paused until %s", len(failed), utc(failed[maxFailures-1].Add(failureWindow)))
+		message = fmt.Sprintf("%d moves failed in the last 24 hours (see status.moves): rebalancing is paused until %s", len(failed),
+			utc(failed[maxFailures-1].Add(failureWindow)))
 	default:
 		began, waits, err := rb.startOne(ctx, t)
 		if err != nil {
@@ -152,11 +169,15 @@ func (rb *rebalancer) rebalance(ctx context.Context, t *statusBuilder) error {
 		if began != nil {
 			older := slices.DeleteFunc(st.Moves, func(m v1alpha1.PoolMove) bool { return m.Node == began.Node })
 			st.Moves = append([]v1alpha1.PoolMove{*began}, older[:min(len(older), maxMoves-1)]...)
-			reason, message = "Moving", moveText(began)
+			reason = "Moving"
+			message = moveText(began)
 			break
 		}
-		message = fmt.Sprintf("%d moves are proposed, but none can start now: %s", len(t.proposals), strings.Join(kube.ClipList(waits, 8), "; "))
+
+		message = fmt.Sprintf("%d moves are proposed, but none can start now: %s", len(t.proposals),
+			strings.Join(kube.ClipList(waits, 8), "; "))
 	}
+
 	meta.SetStatusCondition(&st.Conditions, kube.Condition(v1alpha1.PoolBalanced, is, t.p.Generation, reason, kube.Clip(message)))
 	return nil
 }
@@ -172,7 +193,8 @@ func utc(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 // start, it returns the reason for each.
 func (rb *rebalancer) startOne(ctx context.Context, t *statusBuilder) (began *v1alpha1.PoolMove, waits []string, err error) {
 	slices.SortStableFunc(t.proposals, func(a, b proposal) int {
-		return cmp.Or(cmp.Compare(inventory.RoleOrder(v1alpha1.Role(a.in.GetRole())), inventory.RoleOrder(v1alpha1.Role(b.in.GetRole()))), cmp.Compare(a.GetBytes(), b.GetBytes()))
+		return cmp.Or(cmp.Compare(inventory.RoleOrder(v1alpha1.Role(a.in.GetRole())), inventory.RoleOrder(v1alpha1.Role(b.in.GetRole()))),
+			cmp.Compare(a.GetBytes(), b.GetBytes()))
 	})
 	asked := 0
 	for i := range t.proposals {
@@ -231,10 +253,12 @@ func (rb *rebalancer) start(ctx context.Context, t *statusBuilder, m *proposal) 
 		// The move may have started, so it counts as started until the agent reports otherwise.
 		log.Warn("could not determine whether the move started", "err", fleet.Text(err))
 	}
+
 	rb.moves.WithLabelValues("begun").Inc()
 	log.Info("moving an instance to another NUMA node")
-	rb.kube.Events.Eventf(t.p, nil, corev1.EventTypeNormal, "Moving", "Rebalance", "%s", kube.Clip(fmt.Sprintf("%s on node %q is moving from NUMA node %d to %d with %d MiB of memory",
-		m.GetInstance(), m.node, m.GetFrom(), m.GetTo(), m.GetBytes()>>20)))
+	rb.kube.Events.Eventf(t.p, nil, corev1.EventTypeNormal, "Moving", "Rebalance", "%s",
+		kube.Clip(fmt.Sprintf("%s on node %q is moving from NUMA node %d to %d with %d MiB of memory",
+			m.GetInstance(), m.node, m.GetFrom(), m.GetTo(), m.GetBytes()>>20)))
 	return ""
 }
 
@@ -245,11 +269,15 @@ func (rb *rebalancer) announceResults(t *statusBuilder) {
 		if was.State != v1alpha1.MoveMoving || i < 0 || t.p.Status.Moves[i].State == v1alpha1.MoveMoving {
 			continue
 		}
+
 		m := &t.p.Status.Moves[i]
-		kind, message := corev1.EventTypeNormal, fmt.Sprintf("%s on node %q moved to NUMA node %d", m.Instance, m.Node, m.To)
+		kind := corev1.EventTypeNormal
+		message := fmt.Sprintf("%s on node %q moved to NUMA node %d", m.Instance, m.Node, m.To)
 		if m.State == v1alpha1.MoveFailed {
-			kind, message = corev1.EventTypeWarning, fmt.Sprintf("%s on node %q failed to move to NUMA node %d: %s", m.Instance, m.Node, m.To, m.Message)
+			kind = corev1.EventTypeWarning
+			message = fmt.Sprintf("%s on node %q failed to move to NUMA node %d: %s", m.Instance, m.Node, m.To, m.Message)
 		}
+
 		rb.moves.WithLabelValues(strings.ToLower(string(m.State))).Inc()
 		rb.kube.Events.Eventf(t.p, nil, kind, string(m.State), "Rebalance", "%s", kube.Clip(message))
 	}

@@ -91,6 +91,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if ok, err := r.kube.Fetch(ctx, "pool", name, &p); !ok {
 		return 0, err
 	}
+
 	var all v1alpha1.NodePoolList
 	nodes := &metav1.PartialObjectMetadataList{}
 	nodes.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("NodeList"))
@@ -100,6 +101,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if err := r.kube.List(ctx, nodes); err != nil {
 		return 0, fmt.Errorf("list nodes: %w", err)
 	}
+
 	slices.SortFunc(nodes.Items, func(a, b metav1.PartialObjectMetadata) int { return cmp.Compare(a.Name, b.Name) })
 	after := p.DeepCopy()
 	after.Status = v1alpha1.NodePoolStatus{ObservedGeneration: p.Generation, Conditions: after.Status.Conditions}
@@ -117,9 +119,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 			return 0, err
 		}
 	}
+
 	if err := r.rebalancer.rebalance(ctx, t); err != nil {
 		return 0, err
 	}
+
 	r.suggest(ctx, t)
 	t.conclude()
 	again := refreshInterval
@@ -129,9 +133,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if equality.Semantic.DeepEqual(p.Status, after.Status) {
 		return again, nil
 	}
+
 	if err := r.kube.WriteStatus(ctx, &p, after); err != nil {
 		return 0, err
 	}
+
 	r.rebalancer.announceResults(t)
 	return again, nil
 }
@@ -169,10 +175,12 @@ func (r *Reconciler) count(ctx context.Context, t *statusBuilder, node string) e
 	if err := r.findNotAdmitted(ctx, t, node, s.Reply); err != nil {
 		return err
 	}
+
 	goesBy, refused, err := r.syncer.Applied(ctx, node, s.Reply.GetPolicyDigest())
 	if err != nil {
 		return err
 	}
+
 	t.addIsolation(node, goesBy.GetIsolation(), s.Reply)
 	has := s.Reply.GetPool()
 	switch {
@@ -184,6 +192,7 @@ func (r *Reconciler) count(ctx context.Context, t *statusBuilder, node string) e
 		t.behind = append(t.behind, fmt.Sprintf("%q: the agent has not reported usage against the thresholds yet", node))
 		return nil
 	}
+
 	st.Applied++
 	t.addProposals(node, s)
 	t.addUsage(node, fit.NewPool(t.p, s.Reply))
@@ -199,6 +208,7 @@ func (r *Reconciler) count(ctx context.Context, t *statusBuilder, node string) e
 			t.capacity[i] += float64(place.GetCapacity())
 		}
 	}
+
 	*[]*int32{&st.Levels.Free, &st.Levels.Blue, &st.Levels.Yellow, &st.Levels.Red}[worst]++
 	return nil
 }
@@ -207,21 +217,25 @@ func (r *Reconciler) findNotAdmitted(ctx context.Context, t *statusBuilder, node
 	if t.p.Spec.Admits == nil {
 		return nil
 	}
+
 	for _, in := range inventory.ManagedInstances(s) {
 		if in.GetPod() == "" {
 			continue
 		}
+
 		var pod corev1.Pod
 		_, err := r.kube.Fetch(ctx, "pod", types.NamespacedName{Namespace: in.GetNamespace(), Name: in.GetPod()}, &pod)
 		if err != nil {
 			return err
 		}
+
 		policy := &v1alpha1.DatabasePolicy{} // without one, the grade is Normal
 		if namespace, name, ok := strings.Cut(in.GetPolicy(), "/"); ok && len(t.p.Spec.Admits.Grades) > 0 {
 			if _, err := r.kube.Fetch(ctx, "policy", types.NamespacedName{Namespace: namespace, Name: name}, policy); err != nil {
 				return err
 			}
 		}
+
 		policy.Spec.Engine = v1alpha1.Engine(in.GetEngine())
 		why := fit.NotAdmitted(t.p, policy, pod.Labels)
 		if why != "" {
@@ -239,6 +253,7 @@ func (t *statusBuilder) conclude() {
 			*out = int32(math.Round(100 * t.committed[i] / t.capacity[i]))
 		}
 	}
+
 	set := func(kind string, s metav1.ConditionStatus, reason, format string, a ...any) {
 		meta.SetStatusCondition(&st.Conditions, kube.Condition(kind, s, t.p.Generation, reason, kube.Clip(fmt.Sprintf(format, a...))))
 	}
@@ -251,12 +266,16 @@ func (t *statusBuilder) conclude() {
 	case st.Nodes == 0:
 		set(v1alpha1.PoolApplied, metav1.ConditionFalse, "NoNodes", "no node matches nodeSelector")
 	case len(t.conflicts) > 0:
-		set(v1alpha1.PoolApplied, metav1.ConditionFalse, "Conflict", "%d nodes also belong to another pool, so neither pool applies to them: %s", len(t.conflicts), strings.Join(kube.ClipList(t.conflicts, 8), ", "))
+		set(v1alpha1.PoolApplied, metav1.ConditionFalse, "Conflict",
+			"%d nodes also belong to another pool, so neither pool applies to them: %s", len(t.conflicts),
+			strings.Join(kube.ClipList(t.conflicts, 8), ", "))
 	case len(t.behind) > 0:
-		set(v1alpha1.PoolApplied, metav1.ConditionFalse, "NotInForce", "the thresholds are not applied on %d of %d nodes: %s", len(t.behind), st.Nodes, strings.Join(kube.ClipList(t.behind, 8), "; "))
+		set(v1alpha1.PoolApplied, metav1.ConditionFalse, "NotInForce", "the thresholds are not applied on %d of %d nodes: %s",
+			len(t.behind), st.Nodes, strings.Join(kube.ClipList(t.behind, 8), "; "))
 	default:
 		set(v1alpha1.PoolApplied, metav1.ConditionTrue, "Applied", "the agents on all %d nodes enforce the thresholds", st.Nodes)
 	}
+
 	switch {
 	case t.reported == 0:
 		meta.RemoveStatusCondition(&st.Conditions, v1alpha1.PoolBelowYellow)
@@ -266,6 +285,7 @@ func (t *statusBuilder) conclude() {
 	default:
 		set(v1alpha1.PoolBelowYellow, metav1.ConditionTrue, "BelowYellow", "no node exceeds a yellow threshold in total")
 	}
+
 	if t.p.Spec.Admits == nil {
 		meta.RemoveStatusCondition(&st.Conditions, v1alpha1.PoolSeparated)
 		return
@@ -276,8 +296,10 @@ func (t *statusBuilder) conclude() {
 			return
 		}
 	}
+
 	if len(t.notAdmitted) > 0 {
-		set(v1alpha1.PoolSeparated, metav1.ConditionFalse, "Strangers", "%d instances do not match spec.admits: %s", len(t.notAdmitted), strings.Join(kube.ClipList(t.notAdmitted, 8), ", "))
+		set(v1alpha1.PoolSeparated, metav1.ConditionFalse, "Strangers", "%d instances do not match spec.admits: %s", len(t.notAdmitted),
+			strings.Join(kube.ClipList(t.notAdmitted, 8), ", "))
 		return
 	}
 	set(v1alpha1.PoolSeparated, metav1.ConditionTrue, "Separated", "all instances known to the agents match spec.admits")

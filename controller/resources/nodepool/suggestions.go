@@ -147,6 +147,7 @@ func (d *departure) compare(o *departure) int {
 	if d.enough {
 		bySize = cmp.Compare(own.Member.Size.Memory, other.Member.Size.Memory)
 	}
+
 	return cmp.Or(
 		cmp.Compare(inventory.RoleOrder(own.Member.Role), inventory.RoleOrder(other.Member.Role)),
 		ordering.TrueFirst(!d.rebuilt, !o.rebuilt),

@@ -73,23 +73,37 @@ func TestFullNodeListsMoveCandidates(t *testing.T) {
 	}{
 		"nobody is above yellow": {[]*host{hostWith("a", "o-0 o primary 7 80"), hostWith("b")}, nil},
 		"a replica before a primary, and the smallest that is enough": {
-			[]*host{hostWith("a", "o-0 o primary 1 10", "p-0 p replica 3 60", "q-0 q replica 2 20"), hostWith("b"), hostWith("c", "r-0 r primary 1 5")},
+			[]*host{
+				hostWith("a", "o-0 o primary 1 10", "p-0 p replica 3 60", "q-0 q replica 2 20"), hostWith("b"),
+				hostWith("c", "r-0 r primary 1 5"),
+			},
 			[]string{`"a": db/q-0 could run on "b"`},
 		},
 		"not beside another of its cluster": {
-			[]*host{hostWith("a", "o-0 o replica 4 10", "p-0 p primary 4 10"), hostWith("b", "o-1 o primary 1 10"), hostWith("c", "r-0 r primary 1 50")},
+			[]*host{
+				hostWith("a", "o-0 o replica 4 10", "p-0 p primary 4 10"), hostWith("b", "o-1 o primary 1 10"),
+				hostWith("c", "r-0 r primary 1 50"),
+			},
 			[]string{`"a": db/o-0 could run on "c"`},
 		},
 		"no node comes above blue for another": {
 			[]*host{hostWith("a", "o-0 o replica 8 10"), hostWith("b", "p-0 p replica 8 10"), hostWith("c")},
-			[]string{`"a": no other node is known to fit more of its instances`, `"b": no other node is known to fit more of its instances`},
+			[]string{
+				`"a": no other node is known to fit more of its instances`, `"b": no other node is known to fit more of its instances`,
+			},
 		},
 		"room is given once": {
-			[]*host{hostWith("a", "o-0 o replica 4 10", "o-1 o replica 4 10"), hostWith("b", "p-0 p replica 4 10", "p-1 p replica 4 10"), hostWith("c")},
+			[]*host{
+				hostWith("a", "o-0 o replica 4 10", "o-1 o replica 4 10"), hostWith("b", "p-0 p replica 4 10", "p-1 p replica 4 10"),
+				hostWith("c"),
+			},
 			[]string{`"a": db/o-0 could run on "c"`, `"b": no other node is known to fit more of its instances`},
 		},
 		"several go where one is not enough": {
-			[]*host{hostWith("a", "o-0 o replica 2 30", "p-0 p replica 3 20", "q-0 q replica 4 10", "r-0 r primary 3 10"), hostWith("b"), hostWith("c")},
+			[]*host{
+				hostWith("a", "o-0 o replica 2 30", "p-0 p replica 3 20", "q-0 q replica 4 10", "r-0 r primary 3 10"), hostWith("b"),
+				hostWith("c"),
+			},
 			[]string{`"a": db/q-0 could run on "b", db/p-0 could run on "c"`},
 		},
 	} {
@@ -98,7 +112,8 @@ func TestFullNodeListsMoveCandidates(t *testing.T) {
 }
 
 func TestThePolicySaysWhichContainerCounts(t *testing.T) {
-	pod, policy := fixture.Pod(0), fixture.Policy()
+	pod := fixture.Pod(0)
+	policy := fixture.Policy()
 	pod.Spec.Containers = append(pod.Spec.Containers, corev1.Container{Name: "backup", Resources: corev1.ResourceRequirements{
 		Limits: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("3"), corev1.ResourceMemory: resource.MustParse("64Mi")},
 	}})

@@ -17,6 +17,7 @@ func (n *Namespace) CheckLimitRanges(changes []Change) error {
 		if i < 0 {
 			continue
 		}
+
 		for _, name := range resized {
 			if _, ok := change.To[name]; !ok {
 				continue
@@ -34,6 +35,7 @@ func (n *Namespace) checkChange(pod *corev1.Pod, change Change, name corev1.Reso
 	if i < 0 {
 		return nil
 	}
+
 	after := Limits{}
 	maps.Copy(after, n.Limits)
 	after[change.Container] = change.To

@@ -92,7 +92,8 @@ func (l Limits) podSize(pod *corev1.Pod, name corev1.ResourceName, o resourcehel
 	for i := range actual.Spec.Containers {
 		c := &actual.Spec.Containers[i]
 		s := l.containerSize(pod, c, name)
-		c.Resources.Requests, c.Resources.Limits = listOf(name, s.request), listOf(name, s.limit)
+		c.Resources.Requests = listOf(name, s.request)
+		c.Resources.Limits = listOf(name, s.limit)
 	}
 	return size{amount(name, resourcehelper.PodRequests(&actual, o)[name]), amount(name, resourcehelper.PodLimits(&actual, o)[name])}
 }

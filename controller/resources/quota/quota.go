@@ -41,6 +41,7 @@ func (n *Namespace) CheckQuotasWith(changes []Change, podsAfter []corev1.Pod) er
 	for _, c := range changes {
 		after.Raise(c.Container, c.To)
 	}
+
 	for i := range n.Quotas {
 		q := &n.Quotas[i]
 		for _, item := range items {
@@ -48,7 +49,9 @@ func (n *Namespace) CheckQuotasWith(changes []Change, podsAfter []corev1.Pod) er
 			if !ok {
 				continue
 			}
-			charged, now := n.usage(q, item, nil), n.usage(q, item, n.Limits)
+
+			charged := n.usage(q, item, nil)
+			now := n.usage(q, item, n.Limits)
 			more := changed.usage(q, item, after) - now
 			// The status can lag behind the pods, or include pods that are being created.
 			used := now + max(0, amount(item.resource, q.Status.Used[item.key])-charged)
@@ -143,6 +146,7 @@ func affinityTerms(a *corev1.Affinity) []corev1.PodAffinityTerm {
 	if a == nil {
 		return nil
 	}
+
 	if p := a.PodAffinity; p != nil {
 		add(p.RequiredDuringSchedulingIgnoredDuringExecution, p.PreferredDuringSchedulingIgnoredDuringExecution)
 	}

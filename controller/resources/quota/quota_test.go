@@ -111,6 +111,7 @@ func TestGrowthByTheAgentCountsOnce(t *testing.T) {
 			Limits: Limits{server: limitsOf("4", "16Gi")},
 		}
 		requireResult(t, n.CheckQuotasWith([]Change{{server, limitsOf("4", "16Gi"), limitsOf("4", "20Gi")}}, n.Pods), "", status)
-		requireResult(t, n.CheckQuotasWith([]Change{{server, limitsOf("4", "16Gi"), limitsOf("4", "25Gi")}}, n.Pods), "16Gi is in use", status)
+		requireResult(t, n.CheckQuotasWith([]Change{{server, limitsOf("4", "16Gi"), limitsOf("4", "25Gi")}}, n.Pods),
+			"16Gi is in use", status)
 	}
 }

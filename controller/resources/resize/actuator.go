@@ -47,10 +47,13 @@ type actuator struct {
 // apply requests a size, unless it was already requested, and reports the progress. final is the reason
 // for a permanent failure. Memory is reclaimed before the limit is lowered, and the server's cache grows
 // after the limit is raised.
-func (ac *actuator) apply(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, old, want *v1alpha1.ResizeResources) (done bool, message, final string, err error) {
+func (ac *actuator) apply(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, old, want *v1alpha1.ResizeResources,
+) (done bool, message, final string, err error) {
 	if ac.observer.withoutServer(z, x, pod) {
 		return ac.applyLimits(ctx, z, x, pod, old, want)
 	}
+
 	less := shrinks(old, want)
 	if there, _ := ac.observer.readBack(x, want); less && !there {
 		fits, message, final := ac.fit(ctx, z, x, want)
@@ -60,10 +63,12 @@ func (ac *actuator) apply(ctx context.Context, z *v1alpha1.InstanceResize, x *v1
 			return false, message, final, nil
 		}
 	}
+
 	done, message, final, err = ac.applyLimits(ctx, z, x, pod, old, want)
 	if !done || less || x.Cache == nil || restarted(x, pod) != "" { // a restarted server uses its configured cache size
 		return done, message, final, err
 	}
+
 	fits, cache, final := ac.fit(ctx, z, x, want)
 	if fits {
 		return true, message + ", " + cache, "", nil
@@ -73,7 +78,9 @@ func (ac *actuator) apply(ctx context.Context, z *v1alpha1.InstanceResize, x *v1
 
 // applyLimits changes a target's limits, without reclaiming memory or resizing the server's cache. It
 // records the requested size in x. The results are the same as for apply.
-func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, _, want *v1alpha1.ResizeResources) (done bool, message, final string, err error) {
+func (ac *actuator) applyLimits(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, _, want *v1alpha1.ResizeResources,
+) (done bool, message, final string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	down := ac.observer.withoutServer(z, x, pod)
@@ -88,6 +95,7 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 			x.Asked = want
 			return true, kernelText(now), "", nil
 		}
+
 		got, err := ac.applyByAgent(ctx, z, x, want, false)
 		if err != nil {
 			if inventory.Unanswered(err) {
@@ -95,9 +103,11 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 			}
 			return false, fleet.Text(err), "Rejected", nil
 		}
+
 		x.Asked = want
 		return got != nil && inKernel(got, want), "the agent verified the new limits", "", nil
 	}
+
 	if !hasLimits(pod, x.Container, want) {
 		// Other pods may have used the capacity since the dry run.
 		var no *kube.Rejection
@@ -111,25 +121,30 @@ func (ac *actuator) applyLimits(ctx context.Context, z *v1alpha1.InstanceResize,
 			_, err := ac.setStartSize(ctx, z, x, pod, want, false)
 			no = ac.capacity.rejection(ctx, z.Namespace, x, want, err)
 		}
+
 		if no != nil && no.Transient {
 			return false, no.Message, "", nil
 		} else if no != nil {
 			return false, no.Message, no.Reason, nil
 		}
+
 		first := requestsLast(x, pod)
 		err := ac.patchLimits(ctx, pod, x, want, first, false)
 		if first && rejectedByAPI(err) { // a LimitRange can restrict the ratio of limit to request
 			err = ac.patchLimits(ctx, pod, x, want, false, false)
 		}
+
 		switch {
 		case rejectedByAPI(err):
 			return false, err.Error(), "Rejected", nil
 		case err != nil:
 			return false, "", "", fmt.Errorf("resize pod %q: %w", x.Pod, err)
 		}
+
 		x.Asked = want
 		return false, requestedFromKubelet, "", nil
 	}
+
 	ac.raisePod(ctx, z, x, pod, want)
 	there, kernel := ac.observer.readBack(x, want)
 	ok, kubelet, infeasible := actuated(pod, x.Container, want, x.StartedAt.Time)
@@ -182,7 +197,9 @@ func rejectedByAPI(err error) bool {
 // applyByAgent asks the agent to write the limits, and returns the values that the agent read back. With
 // CacheFollow, a dry run skips the memory check, because the server's cache has not shrunk yet.
 // dryRunFit makes that check instead.
-func (ac *actuator) applyByAgent(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources, dryRun bool) (*agentpb.Resources, error) {
+func (ac *actuator) applyByAgent(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources, dryRun bool,
+) (*agentpb.Resources, error) {
 	reply, err := ac.agents.Apply(ctx, x.Node, 0, &agentpb.ApplyRequest{
 		Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID, DryRun: dryRun,
 		Force: dryRun && z.Spec.Cache == v1alpha1.CacheFollow, GivesBack: isOriginal(x, want), BypassKubelet: true,
@@ -210,12 +227,16 @@ func requestsWait(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha
 
 // restoreRequests restores a pod's resource requests after its limits were rolled back. done is false if
 // it has just patched the pod.
-func (ac *actuator) restoreRequests(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, had string) (done bool, message string, err error) {
+func (ac *actuator) restoreRequests(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, had string,
+) (done bool, message string, err error) {
 	c := kube.Container(pod, x.Container)
 	if x.Method != methodKubelet || !requestsLast(x, pod) || c == nil {
 		return true, had, nil
 	}
-	lower, requests := resourceList(&z.Spec.Resources), corev1.ResourceList{}
+
+	lower := resourceList(&z.Spec.Resources)
+	requests := corev1.ResourceList{}
 	for name, q := range resourceList(x.From) {
 		// Restore only the requests that the resize lowered. All others are below the resize's limit;
 		// see resizable.
@@ -227,9 +248,11 @@ func (ac *actuator) restoreRequests(ctx context.Context, z *v1alpha1.InstanceRes
 			requests[name] = q
 		}
 	}
+
 	if len(requests) == 0 {
 		return true, had, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	err = ac.patchResources(ctx, pod, x.Container, corev1.ResourceRequirements{Requests: requests}, false)
@@ -252,7 +275,10 @@ func cacheFor(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) int64 
 
 // requestFit asks the agent to reclaim memory until the instance fits the new limit. cache is the new
 // size of the server's cache, or nil to keep the size.
-func (ac *actuator) requestFit(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources, cache *int64, dryRun bool) (*agentpb.Fitting, error) {
+func (ac *actuator) requestFit(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources, cache *int64,
+	dryRun bool,
+) (*agentpb.Fitting, error) {
 	p, err := policyOf(ctx, ac.kube, z)
 	if err != nil {
 		return nil, err
@@ -280,10 +306,12 @@ func (ac *actuator) dryRunFit(
 		if !shrinks(x.From, want) {
 			return "", nil
 		}
+
 		f, err := ac.requestFit(ctx, z, x, want, nil, true)
 		if err == nil && !f.GetChecksCache() && !acceptsUnknownCache(z) {
 			return "", errCacheUnchecked
 		}
+
 		switch step := f.GetStepPercent(); {
 		case temporary(err): // the agent's answer is missing, so assume the engine's default
 			x.MemoryStepPercent = guard.MemoryStep(engine.Sizing().MemoryPercent)
@@ -292,6 +320,7 @@ func (ac *actuator) dryRunFit(
 		}
 		return dryRunResult(f, err)
 	}
+
 	// Read the current cache size first, because the new size is derived from it.
 	now, err := ac.requestFit(ctx, z, x, x.From, new(int64), true)
 	if err != nil {
@@ -300,11 +329,13 @@ func (ac *actuator) dryRunFit(
 	if now.GetCacheBytes() <= 0 {
 		return "", errors.New("the agent did not report the size of the server's cache")
 	}
+
 	x.Cache = resource.NewQuantity(now.GetCacheBytes(), resource.BinarySI)
 	if desired, err := strconv.ParseInt(z.Annotations[lifecycle.CacheAnnotation], 10, 64); err == nil &&
 		(lifecycle.AutomaticGrowth(z) || lifecycle.Reapplies(z)) {
 		x.NewCache = resource.NewQuantity(max(desired, now.GetCacheBytes()), resource.BinarySI)
 	}
+
 	to := cacheFor(z, x)
 	return dryRunResult(ac.requestFit(ctx, z, x, want, &to, true))
 }
@@ -323,12 +354,15 @@ func temporary(err error) bool { return status.Code(err) == codes.Aborted }
 
 // fit asks the agent to adjust a target's memory use to the new limit, and reports the progress. final
 // is the reason for a permanent failure.
-func (ac *actuator) fit(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) (done bool, message, final string) {
+func (ac *actuator) fit(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources,
+) (done bool, message, final string) {
 	var cache *int64
 	if x.Cache != nil {
 		to := cacheFor(z, x)
 		cache = &to
 	}
+
 	f, err := ac.requestFit(ctx, z, x, want, cache, false)
 	switch {
 	case err == nil:
@@ -355,7 +389,8 @@ func (ac *actuator) keepCaches(ctx context.Context, z *v1alpha1.InstanceResize) 
 		})
 		if err != nil {
 			untold[i] = x.Pod
-			ac.log.Warn("the new cache size will not be reapplied after a server restart", "component", "resize", "resize", z.Namespace+"/"+z.Name, "pod", x.Pod, "err", err)
+			ac.log.Warn("the new cache size will not be reapplied after a server restart", "component", "resize", "resize",
+				z.Namespace+"/"+z.Name, "pod", x.Pod, "err", err)
 		}
 	})
 

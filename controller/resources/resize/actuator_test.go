@@ -46,7 +46,8 @@ func amounts(pod *corev1.Pod) (all []int64) {
 func TestAPodKeepsItsQualityOfServiceAtEachStep(t *testing.T) {
 	api := fixture.Client(fixture.Pod(1))
 	api.Client = interceptor.NewClient(api.Client.(client.WithWatch), interceptor.Funcs{
-		SubResourcePatch: func(ctx context.Context, c client.Client, _ string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+		SubResourcePatch: func(ctx context.Context, c client.Client, _ string, o client.Object, p client.Patch,
+			opts ...client.SubResourcePatchOption) error {
 			if len(opts) > 0 { // a dry run
 				return nil
 			}
@@ -67,7 +68,10 @@ func TestAPodKeepsItsQualityOfServiceAtEachStep(t *testing.T) {
 			return resource.NewQuantity(rapid.Int64Range(1, most>>20).Draw(rt, name)<<20, resource.BinarySI)
 		}
 		container := func(name string) corev1.Container {
-			limits := corev1.ResourceList{corev1.ResourceCPU: *cpu(name+" CPU", 4000), corev1.ResourceMemory: *memory(name+" memory", 8<<30)}
+			limits := corev1.ResourceList{
+				corev1.ResourceCPU:    *cpu(name+" CPU", 4000),
+				corev1.ResourceMemory: *memory(name+" memory", 8<<30),
+			}
 			requests := limits.DeepCopy()
 			if rapid.Bool().Draw(rt, name+" asks for less CPU") {
 				requests[corev1.ResourceCPU] = *cpu(name+" CPU request", limits.Cpu().MilliValue())
@@ -79,7 +83,8 @@ func TestAPodKeepsItsQualityOfServiceAtEachStep(t *testing.T) {
 		}
 		pod := current()
 		pod.Spec.Containers = []corev1.Container{container("server"), container("beside")}
-		before, class := amounts(pod), qualityOf(pod)
+		before := amounts(pod)
+		class := qualityOf(pod)
 		require.NoError(rt, api.Update(t.Context(), pod))
 		pod.Status.QOSClass = class
 		require.NoError(rt, api.Status().Update(t.Context(), pod))
@@ -115,7 +120,13 @@ func TestAPodKeepsItsQualityOfServiceAtEachStep(t *testing.T) {
 			looks()
 			require.True(rt, hasLimits(current(), "server", to))
 		}
-		x := &v1alpha1.ResizeTargetStatus{Pod: "pg-1", Container: "server", State: crdtypes.TargetRollingBack, Method: methodKubelet, From: from}
+		x := &v1alpha1.ResizeTargetStatus{
+			Pod:       "pg-1",
+			Container: "server",
+			State:     crdtypes.TargetRollingBack,
+			Method:    methodKubelet,
+			From:      from,
+		}
 		require.NoError(rt, ac.patchLimits(t.Context(), current(), x, from, requestsLast(x, current()), false))
 		looks()
 		z := &v1alpha1.InstanceResize{}

@@ -24,7 +24,9 @@ const (
 
 // alternatives names other nodes of the same pool that can take the pod with its new size, the emptiest first. The
 // result is a suffix for a message. It is only a hint, so it is empty after an error.
-func (cp *capacity) alternatives(ctx context.Context, namespace string, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) string {
+func (cp *capacity) alternatives(
+	ctx context.Context, namespace string, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources,
+) string {
 	ctx, cancel := context.WithTimeout(ctx, alternativesWithin)
 	defer cancel()
 

@@ -14,7 +14,8 @@ import (
 
 // checkAutomaticGrowth rejects a resize that claims the exemptions of automatic growth beyond what its policy allows.
 func checkAutomaticGrowth(z *v1alpha1.InstanceResize, p *v1alpha1.DatabasePolicy) *kube.Rejection {
-	a, want := p.Spec.Autoscale, z.Spec.Resources
+	a := p.Spec.Autoscale
+	want := z.Spec.Resources
 	if a.Acts() && !z.Spec.AboveRed && !z.Spec.IgnoreOperator &&
 		(want.CPU == nil || a.CPU != nil && want.CPU.Cmp(a.CPU.Max) <= 0) &&
 		(want.Memory == nil || a.Memory != nil && want.Memory.Value() <= a.Memory.Max.Value()) {

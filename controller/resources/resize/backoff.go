@@ -16,7 +16,10 @@ import (
 )
 
 // The delay before a failed write is repeated doubles from firstRetry to lastRetry.
-const firstRetry, lastRetry = time.Second, 30 * time.Second
+const (
+	firstRetry = time.Second
+	lastRetry  = 30 * time.Second
+)
 
 // backingOff answers a write that an agent has just failed with the same error, without sending it. The requeue
 // interval is no bound, because an error with a new text changes the status, which triggers the next reconciliation.

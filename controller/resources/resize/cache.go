@@ -49,13 +49,16 @@ func checkCacheOwner(z *v1alpha1.InstanceResize, pod *corev1.Pod, from *v1alpha1
 
 // unused says which parts of a new size the server will not follow. in may be nil.
 func unused(z *v1alpha1.InstanceResize, in *agentpb.Instance, pod *corev1.Pod) []string {
-	engine, r, size := state.Engine(in.GetEngine()), in.GetResources(), sizeToPB(&z.Spec.Resources)
+	engine := state.Engine(in.GetEngine())
+	r := in.GetResources()
+	size := sizeToPB(&z.Spec.Resources)
 	has := state.Resources{
 		CPUMillicores: r.GetCpuMillicores(), UsableMillicores: r.GetUsableMillicores(), MemoryLimitBytes: r.GetMemoryLimitBytes(),
 	}
 	if r != nil {
 		has.CacheBytes = r.CacheBytes
 	}
+
 	notes := engine.Sizing().Unused(has, size.GetCpuMillicores(), size.GetMemoryBytes())
 	switch op := operators.Of(pod); {
 	case z.Spec.Cache == v1alpha1.CacheFollow && op.OnSetting == operators.SettingResetIfDeclared:

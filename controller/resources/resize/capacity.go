@@ -31,7 +31,8 @@ const (
 	// reserveFor is long enough for a reservation to survive a change of leader.
 	reserveFor = 10 * time.Minute
 	// reserveEvery is the renewal interval, and reserveAgain the retry interval.
-	reserveEvery, reserveAgain = time.Minute, 10 * time.Second
+	reserveEvery = time.Minute
+	reserveAgain = 10 * time.Second
 	// reserveWithin bounds one request, because the resize waits for it.
 	reserveWithin = 3 * time.Second
 )
@@ -54,7 +55,9 @@ type capacity struct {
 
 // check asks the agent whether a larger size fits the node, the pool's red thresholds and the instance's
 // NUMA nodes. The kubelet does not check this, because it considers only resource requests.
-func (cp *capacity) check(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) *kube.Rejection {
+func (cp *capacity) check(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources,
+) *kube.Rejection {
 	more := growth(x.From, want)
 	if more.CPU == nil && more.Memory == nil {
 		return nil
@@ -67,7 +70,9 @@ func (cp *capacity) check(ctx context.Context, z *v1alpha1.InstanceResize, x *v1
 }
 
 // tryGrowth returns the agent's error for a dry run of larger limits.
-func (cp *capacity) tryGrowth(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, more *v1alpha1.ResizeResources) error {
+func (cp *capacity) tryGrowth(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, more *v1alpha1.ResizeResources,
+) error {
 	forbidden := cp.forbidsAboveRed(ctx, x.Node)
 	// With Raw and Force, the agent checks only the thresholds and the size of the machine and its NUMA
 	// nodes.
@@ -86,6 +91,7 @@ func (cp *capacity) rejection(
 	if above == "" {
 		return nil
 	}
+
 	no := kube.Reject(above, "pod %q: %s", x.Pod, causeOf(err))
 	switch above {
 	case reasonAboveNode:
@@ -123,20 +129,24 @@ func (cp *capacity) reserve(ctx context.Context, z *v1alpha1.InstanceResize) {
 		if err != nil {
 			return // the next session renews the reservation
 		}
+
 		name := reservedAs(z, x)
 		keeps := over || smaller(x.From, &z.Spec.Resources) || x.Method == methodKubelet && smaller(x.Asked, x.From)
 		if x.State == crdtypes.TargetPending || !keeps || s.Reply.GetPool() == nil || !cp.reserveDue(name, s.Session, over) {
 			return
 		}
+
 		want := &agentpb.Reserve{Size: largest(x.From, x.Asked)}
 		if !over {
 			want.Period = durationpb.New(reserveFor)
 		}
+
 		err = cp.requestReservation(ctx, z, x, s.Session, want)
 		wait := reserveEvery
 		if err != nil {
 			wait = reserveAgain
-			cp.log.Warn("failed to reserve capacity for an instance that is being resized", "component", "resize", "resize", z.Namespace+"/"+z.Name, "pod", x.Pod, "err", err)
+			cp.log.Warn("failed to reserve capacity for an instance that is being resized", "component", "resize", "resize",
+				z.Namespace+"/"+z.Name, "pod", x.Pod, "err", err)
 		}
 		cp.recordReservation(name, reservation{cp.now().Add(wait), s.Session}, over)
 	})
@@ -144,7 +154,9 @@ func (cp *capacity) reserve(ctx context.Context, z *v1alpha1.InstanceResize) {
 
 // reserveGrowth reserves capacity for a larger size before the kubelet applies it. If the capacity is no
 // longer free, the rejection is transient, and the next call to check reports the details.
-func (cp *capacity) reserveGrowth(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources) *kube.Rejection {
+func (cp *capacity) reserveGrowth(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.ResizeResources,
+) *kube.Rejection {
 	s, err := inventory.Connected(cp.agents.Status(x.Node))
 	if err != nil && smaller(want, x.From) && cp.forbidsAboveRed(ctx, x.Node) {
 		return kube.RejectTransient("NotChecked", "failed to reserve capacity for pod %q: %s", x.Pod, err)
@@ -152,11 +164,14 @@ func (cp *capacity) reserveGrowth(ctx context.Context, z *v1alpha1.InstanceResiz
 	if s.Reply.GetPool() == nil || !smaller(want, x.From) {
 		return nil
 	}
-	err = cp.requestReservation(ctx, z, x, s.Session, &agentpb.Reserve{Size: largest(x.From, want), Period: durationpb.New(reserveFor), Grows: true})
+
+	err = cp.requestReservation(ctx, z, x, s.Session,
+		&agentpb.Reserve{Size: largest(x.From, want), Period: durationpb.New(reserveFor), Grows: true})
 	// The agent's other errors do not matter if the kubelet writes the limits.
 	if err != nil && (inventory.Unanswered(err) || capacityReason(err) != "") {
 		return kube.RejectTransient("NotChecked", "failed to reserve capacity for pod %q: %s", x.Pod, fleet.Text(err))
 	}
+
 	cp.recordReservation(reservedAs(z, x), reservation{cp.now().Add(reserveEvery), s.Session}, false)
 	return nil
 }
@@ -165,7 +180,9 @@ func reservedAs(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) stri
 	return string(z.UID) + "/" + x.Pod
 }
 
-func (cp *capacity) requestReservation(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, session uint64, want *agentpb.Reserve) error {
+func (cp *capacity) requestReservation(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, session uint64, want *agentpb.Reserve,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, reserveWithin)
 	defer cancel()
 	_, err := cp.agents.Apply(ctx, x.Node, session, &agentpb.ApplyRequest{

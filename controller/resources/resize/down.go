@@ -35,7 +35,8 @@ func (pl *planner) planDown(
 	case z.Spec.Cache == v1alpha1.CacheFollow:
 		missing.Message += "; without a server, it can be resized only without its cache"
 	default:
-		x.Container, x.Down = c.Name, true
+		x.Container = c.Name
+		x.Down = true
 		return nil
 	}
 	return missing
@@ -66,11 +67,14 @@ func (ac *actuator) setStartSize(
 	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod,
 	want *v1alpha1.ResizeResources, dryRun bool,
 ) (*agentpb.Resources, error) {
-	total, requests := corev1.ResourceList{}, map[corev1.ResourceName]int64{}
+	total := corev1.ResourceList{}
+	requests := map[corev1.ResourceName]int64{}
 	for name := range resourceList(want) {
 		request, limit := quota.PodTotal(resized(pod, x, want), name)
-		total[name], requests[name] = quantity(name, limit), request
+		total[name] = quantity(name, limit)
+		requests[name] = request
 	}
+
 	spec := cmp.Or(kube.Container(pod, x.Container), &corev1.Container{}).Resources.Limits
 	reply, err := ac.agents.Apply(ctx, x.Node, 0, &agentpb.ApplyRequest{
 		Uid: string(z.UID), Instance: z.Namespace + "/" + x.Pod + "/" + x.Container, PodUid: x.UID, DryRun: dryRun,
@@ -103,12 +107,14 @@ func (r *Reconciler) Expedite(ctx context.Context, z *v1alpha1.InstanceResize, c
 	if !lifecycle.Restores(z) || z.Spec.Resources.Memory == nil {
 		return
 	}
+
 	// An agent that writes the limits would report this size as the one before the resize.
 	agent := r.inventory.AgentOf(cached).Reply
 	p, err := policyOf(ctx, r.kube, z)
 	if err != nil || agent.GetLimitsWriter() != methodKubelet || inventory.WriterOf(p, cached, agent).Agent {
 		return
 	}
+
 	x := &v1alpha1.ResizeTargetStatus{Pod: cached.Name, UID: string(cached.UID), Node: cached.Spec.NodeName, Container: container}
 	if pod, _, _ := r.observer.targetPod(ctx, z, x); pod != nil {
 		_, _ = r.actuator.setStartSize(ctx, z, x, pod, &z.Spec.Resources, false)
@@ -124,6 +130,7 @@ func (ac *actuator) applyWithoutServer(
 	} else if err != nil {
 		return false, causeOf(err), cmp.Or(capacityReason(err), "Rejected")
 	}
+
 	x.Asked = want
 	if x.Method == methodKubelet {
 		granted, message, infeasible := actuated(pod, x.Container, want, x.StartedAt.Time)
@@ -142,10 +149,13 @@ func (ac *actuator) applyWithoutServer(
 
 // completionMessage describes a resize whose targets are all verified, or were already larger.
 func completionMessage(z *v1alpha1.InstanceResize) string {
-	targets, how, warning := z.Status.Targets, ", verified in their cgroups", ""
+	targets := z.Status.Targets
+	how := ", verified in their cgroups"
+	warning := ""
 	if slices.ContainsFunc(targets, isSkipped) {
 		how = " or a larger one"
 	}
+
 	for i := range targets {
 		if targets[i].Down {
 			how = "; check that the servers that were down have started"

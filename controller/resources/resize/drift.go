@@ -45,11 +45,13 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 	if c := meta.FindStatusCondition(z.Status.Conditions, v1alpha1.ResizeKept); c != nil {
 		previousMessage = c.Message
 	}
+
 	for i := range after.Status.Targets {
 		x := &after.Status.Targets[i]
 		if x.State != crdtypes.TargetVerified {
 			continue
 		}
+
 		pod, known, err := dd.compare(ctx, z, x)
 		if err != nil {
 			return 0, err
@@ -61,6 +63,7 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 			x.OwnerPatch = ""
 			continue
 		}
+
 		if known && (x.OwnerPatch == "" || sizeText(x.TemplateSize) != sizeText(z.Status.Targets[i].TemplateSize)) {
 			x.OwnerPatch, err = ownerPatch(ctx, dd.kube.Live, pod, x, lostSize(z, x))
 			if err != nil {
@@ -70,12 +73,14 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 		if permanent == "" {
 			permanent = makePermanent(pod, x)
 		}
+
 		message := fmt.Sprintf("pod %q %s", x.Pod, lostText(z, x))
 		lost = append(lost, message)
 		if z.Status.Targets[i].TemplateSize == nil && !strings.Contains(previousMessage, message) {
 			changed = append(changed, message)
 		}
 	}
+
 	reset, watched := dd.observer.cacheProblems(z)
 	if watched {
 		again = driftInterval
@@ -92,9 +97,11 @@ func (dd *driftDetector) detect(ctx context.Context, z *v1alpha1.InstanceResize)
 	} else if meta.FindStatusCondition(after.Status.Conditions, v1alpha1.ResizeKept) != nil {
 		setCondition(after, v1alpha1.ResizeKept, metav1.ConditionTrue, "Kept", "no pod has reverted to the size in its template")
 	}
+
 	if err := dd.status.update(ctx, z, after); err != nil {
 		return 0, err
 	}
+
 	for _, message := range changed {
 		dd.kube.Events.Eventf(after, nil, corev1.EventTypeWarning, reasonTemplateSize, "Resize", "%s", kube.Clip(message+". "+permanent))
 	}
@@ -111,10 +118,12 @@ func (dd *driftDetector) outlook(ctx context.Context, z *v1alpha1.InstanceResize
 	case !lifecycle.ResizeApplied(z):
 		return "the size is not reapplied, because the resize did not complete" + advice, nil
 	}
+
 	var stored v1alpha1.DatabaseSize
 	if err := dd.kube.Live.Get(ctx, client.ObjectKeyFromObject(p), &stored); client.IgnoreNotFound(err) != nil {
 		return "the stored sizes cannot be read: " + err.Error(), nil
 	}
+
 	for _, limit := range stored.Spec.Pods {
 		if limit.ResizeUID == string(z.UID) && limit.Message != "" {
 			return limit.Message, nil
@@ -137,6 +146,7 @@ func (dd *driftDetector) compare(
 		x.TemplateSize = nil
 		return nil, true, nil
 	}
+
 	now := dd.observer.kernelSize(&v1alpha1.ResizeTargetStatus{UID: string(pod.UID), Container: x.Container, Node: pod.Spec.NodeName})
 	if c := kube.Container(&pod, x.Container); now == nil && c != nil && kube.CrashLoops(&pod, x.Container, dd.status.now()) {
 		limits := c.Resources.Limits
@@ -145,6 +155,7 @@ func (dd *driftDetector) compare(
 	if now == nil {
 		return &pod, false, nil
 	}
+
 	want := &z.Spec.Resources
 	if !equalSize(effectiveSize(now, want), want) {
 		want, err = dd.notSuperseded(ctx, z, x)
@@ -152,6 +163,7 @@ func (dd *driftDetector) compare(
 			return nil, false, err
 		}
 	}
+
 	x.TemplateSize = nil
 	if has := effectiveSize(now, want); !equalSize(has, want) {
 		x.TemplateSize = has
@@ -160,20 +172,25 @@ func (dd *driftDetector) compare(
 }
 
 // notSuperseded returns the resources of a resize that no later resize has changed on the pod.
-func (dd *driftDetector) notSuperseded(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (*v1alpha1.ResizeResources, error) {
+func (dd *driftDetector) notSuperseded(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus,
+) (*v1alpha1.ResizeResources, error) {
 	all, err := lifecycle.ResizesOfPod(ctx, dd.kube, z.Namespace, x.Pod)
 	if err != nil {
 		return nil, err
 	}
+
 	want, err := notAutoscaled(ctx, dd.kube, z)
 	if err != nil {
 		return nil, err
 	}
+
 	for i := range all {
 		later := &all[i]
 		if lifecycle.Reapplies(later) {
 			continue
 		}
+
 		for j := range later.Status.Targets {
 			t := &later.Status.Targets[j]
 			if t.Pod != x.Pod || t.State != crdtypes.TargetVerified || !x.FinishedAt.Before(t.FinishedAt) {
@@ -214,6 +231,7 @@ func LostSizes(ctx context.Context, c *kube.Client) (map[types.NamespacedName]st
 	if err := c.List(ctx, &all, kube.NoCopy); err != nil {
 		return nil, fmt.Errorf("list resizes: %w", err)
 	}
+
 	lost := map[types.NamespacedName]string{}
 	for i := range all.Items {
 		z := &all.Items[i]

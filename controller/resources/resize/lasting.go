@@ -28,7 +28,8 @@ func (pl *planner) lostOnRecreation(
 	}
 
 	manual := withoutAutoscaled(*grown, p.Spec.Autoscale)
-	owner, settings := metav1.GetControllerOfNoCopy(pod), p.Spec.Resize
+	owner := metav1.GetControllerOfNoCopy(pod)
+	settings := p.Spec.Resize
 	var why string
 	switch {
 	case inventory.WriterOf(p, pod, pl.inventory.AgentOf(pod).Reply).Check() != nil:

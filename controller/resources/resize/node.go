@@ -78,6 +78,7 @@ func (n *node) largestLimit(targets []*v1alpha1.ResizeTargetStatus, name corev1.
 	if !exceeds(want) {
 		return want
 	}
+
 	unit := stepUnit(name)
 	return unit * int64(sort.Search(int(want/unit), func(i int) bool { return exceeds(int64(i+1) * unit) }))
 }
@@ -93,17 +94,22 @@ func (cp *capacity) checkRequests(
 			byNode[x.Node] = append(byNode[x.Node], x)
 		}
 	}
+
 	for _, on := range slices.Sorted(maps.Keys(byNode)) {
 		n, err := cp.readNode(ctx, on)
 		if err != nil {
 			return kube.RejectTransient("NotChecked", "could not read the capacity of node %q: %s", on, err)
 		}
+
 		for _, name := range resizedResources {
-			limit, x := amount(name, resourceList(want)[name]), byNode[on][0]
+			limit := amount(name, resourceList(want)[name])
+			x := byNode[on][0]
 			if fits := n.largestLimit(byNode[on], name, limit); fits < limit {
 				no := kube.Reject(reasonNodeFull, "pod %q can have at most %s %s, because the rest of node %q is requested: "+
 					"move pods off the node%s", x.Pod, name, new(quantity(name, fits)), on, cp.alternatives(ctx, namespace, x, want))
-				x.State, x.Message, no.Fits = crdtypes.TargetRefused, kube.Clip(no.Message), fits
+				x.State = crdtypes.TargetRefused
+				x.Message = kube.Clip(no.Message)
+				no.Fits = fits
 				return no
 			}
 		}

@@ -38,7 +38,9 @@ type observer struct {
 
 // targetPod reads a target's pod, and returns a rejection if the pod was deleted or recreated. It reads
 // from the API server, because cached pods omit their containers.
-func (ob *observer) targetPod(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (*corev1.Pod, *kube.Rejection, error) {
+func (ob *observer) targetPod(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus,
+) (*corev1.Pod, *kube.Rejection, error) {
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	var pod corev1.Pod
@@ -56,7 +58,9 @@ func (ob *observer) targetPod(ctx context.Context, z *v1alpha1.InstanceResize, x
 
 // unchangedPod reads a target's pod. It returns a rejection if the pod was replaced or its limits were
 // changed outside this resize. Except during a rollback, it also rejects a restarted container.
-func (ob *observer) unchangedPod(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) (*corev1.Pod, *kube.Rejection, error) {
+func (ob *observer) unchangedPod(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus,
+) (*corev1.Pod, *kube.Rejection, error) {
 	pod, no, err := ob.targetPod(ctx, z, x)
 	if no != nil || err != nil {
 		return nil, no, err
@@ -90,6 +94,7 @@ func (ob *observer) compare(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, wan
 	if x.Asked == nil {
 		x.Asked = cmp.Or(has, x.From) // a stored status can lack it
 	}
+
 	switch to := due(x, want); {
 	case has == nil || equalSize(has, x.Asked):
 	case equalSize(has, to), x.State == crdtypes.TargetRollingBack && equalSize(has, nextSize(x.Asked, want, x.MemoryStepPercent)):
@@ -100,6 +105,7 @@ func (ob *observer) compare(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, wan
 	default:
 		return changed(x, "the pod has "+sizeText(has))
 	}
+
 	if kernel := ob.kernelSize(x); x.State == crdtypes.TargetSoaking && kernel != nil && !inKernel(kernel, x.Asked) {
 		return changed(x, "it has "+kernelText(kernel))
 	}
@@ -107,12 +113,15 @@ func (ob *observer) compare(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, wan
 }
 
 func changed(x *v1alpha1.ResizeTargetStatus, has string) *kube.Rejection {
-	return kube.Reject("Changed", "the limits of pod %q were changed outside this resize: %s was requested, but %s", x.Pod, sizeText(x.Asked), has)
+	return kube.Reject("Changed", "the limits of pod %q were changed outside this resize: %s was requested, but %s", x.Pod,
+		sizeText(x.Asked), has)
 }
 
 // sizeNow returns a target's current size, or nil if it is unknown. The size comes from the pod's spec,
 // or from the cgroup if the agent writes the limits.
-func (ob *observer) sizeNow(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha1.ResizeResources) (*v1alpha1.ResizeResources, *kube.Rejection) {
+func (ob *observer) sizeNow(
+	x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha1.ResizeResources,
+) (*v1alpha1.ResizeResources, *kube.Rejection) {
 	has, no := sizeOf(pod, x.Container, want)
 	if no != nil || x.Method != methodAgent {
 		return has, no
@@ -168,14 +177,17 @@ func actuated(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources,
 			continue
 		}
 		// A condition from an earlier resize remains until the kubelet has processed this one.
-		if c.ObservedGeneration != 0 && c.ObservedGeneration < pod.Generation || c.ObservedGeneration == 0 && c.LastTransitionTime.Add(time.Second).Before(since) {
+		if c.ObservedGeneration != 0 && c.ObservedGeneration < pod.Generation ||
+			c.ObservedGeneration == 0 && c.LastTransitionTime.Add(time.Second).Before(since) {
 			continue
 		}
+
 		message = strings.TrimSuffix(fmt.Sprintf("kubelet: %s %s: %s", c.Type, c.Reason, c.Message), ": ")
 		if c.Reason == corev1.PodReasonInfeasible {
 			return false, message, true
 		}
 	}
+
 	s := kube.ContainerStatus(pod, container)
 	if message == "" && s != nil && s.Resources != nil && reported(s.Resources.Limits, want) {
 		return true, "", false
@@ -216,7 +228,8 @@ func (ob *observer) containerReplaced(x *v1alpha1.ResizeTargetStatus, pod *corev
 	if err != nil {
 		return false // readBack waits for the agent
 	}
-	found, told := instanceIn(s.Reply, x).GetContainerId(), kube.ContainerStatus(pod, x.Container)
+	found := instanceIn(s.Reply, x).GetContainerId()
+	told := kube.ContainerStatus(pod, x.Container)
 	return found != "" && told != nil && told.ContainerID != "" && !kube.SameContainer(told.ContainerID, found)
 }
 
@@ -237,11 +250,13 @@ func (ob *observer) killedSince(ctx context.Context, z *v1alpha1.InstanceResize)
 	if lifecycle.RollingBack(z) {
 		return -1, "", nil // the rollback will reach such a target anyway
 	}
+
 	for i := range z.Status.Targets {
 		x := &z.Status.Targets[i]
 		if x.State != crdtypes.TargetVerified || !smaller(x.From, &z.Spec.Resources) || !ob.wasDown(ctx, z, x) {
 			continue
 		}
+
 		pod, no, err := ob.targetPod(ctx, z, x)
 		if err != nil {
 			return -1, "", err
@@ -260,9 +275,11 @@ func (ob *observer) killedSince(ctx context.Context, z *v1alpha1.InstanceResize)
 // cache, which saves a request to the API server for each healthy target.
 func (ob *observer) wasDown(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) bool {
 	var pod corev1.Pod
-	if err := ob.kube.Get(ctx, types.NamespacedName{Namespace: z.Namespace, Name: x.Pod}, &pod); err != nil || !kube.PodReady(&pod) || x.FinishedAt == nil {
+	if err := ob.kube.Get(ctx, types.NamespacedName{Namespace: z.Namespace, Name: x.Pod},
+		&pod); err != nil || !kube.PodReady(&pod) || x.FinishedAt == nil {
 		return true
 	}
+
 	for _, c := range pod.Status.Conditions {
 		// The timestamp comes from the node's clock, which may be behind.
 		if c.Type == corev1.PodReady && c.LastTransitionTime.After(x.FinishedAt.Add(-time.Minute)) {

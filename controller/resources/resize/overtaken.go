@@ -29,8 +29,12 @@ func (r *Reconciler) skipOutgrown(
 ) (time.Duration, error) {
 	after := z.DeepCopy()
 	x := &after.Status.Targets[i]
-	x.State, x.FinishedAt, x.Message = crdtypes.TargetSkipped, kube.MicroTime(r.now()), "it already has "+sizeText(has)
-	x.From, x.Cache, after.Status.Next = has, nil, ""
+	x.State = crdtypes.TargetSkipped
+	x.FinishedAt = kube.MicroTime(r.now())
+	x.Message = "it already has " + sizeText(has)
+	x.From = has
+	x.Cache = nil
+	after.Status.Next = ""
 	return r.advance(ctx, z, after)
 }
 

@@ -54,13 +54,16 @@ func warnOfOwners(
 	for i, m := range members {
 		w := inventory.WriterOf(p, m.Pod, nil)
 		if why := conflictReasons[w.Effect]; why != "" && targets[i].Method == methodKubelet {
-			reason, messages = why, append(messages, w.Conflict())
+			reason = why
+			messages = append(messages, w.Conflict())
 		}
 	}
+
 	if reason == "" {
 		meta.RemoveStatusCondition(&z.Status.Conditions, v1alpha1.ResizeOperatorConflict)
 		return
 	}
+
 	message := strings.Join(kube.ClipList(messages, 3), "; ")
 	setCondition(z, v1alpha1.ResizeOperatorConflict, metav1.ConditionTrue, reason, message)
 }

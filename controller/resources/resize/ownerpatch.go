@@ -21,14 +21,17 @@ func ownerPatch(
 	if operators.TemplatePatch(cached, x.Container, nil) == "" {
 		return "", nil
 	}
+
 	var pod corev1.Pod // the cache omits containers
 	if err := live.Get(ctx, client.ObjectKeyFromObject(cached), &pod); client.IgnoreNotFound(err) != nil {
 		return "", fmt.Errorf("read pod %q: %w", cached.Name, err)
 	}
+
 	c := kube.Container(&pod, x.Container)
 	if c == nil {
 		return "", nil
 	}
+
 	want := corev1.ResourceRequirements{Limits: resourceList(size), Requests: requestsFor(c, x, size)}
 	resources, err := json.Marshal(want)
 	if patch := operators.TemplatePatch(&pod, x.Container, resources); patch == kube.Clip(patch) {

@@ -30,7 +30,8 @@ func (ac *actuator) patchResources(
 ) error {
 	want := pod.DeepCopy()
 	own := &kube.Container(want, container).Resources
-	own.Limits, own.Requests = merged(own.Limits, resources.Limits), merged(own.Requests, resources.Requests)
+	own.Limits = merged(own.Limits, resources.Limits)
+	own.Requests = merged(own.Requests, resources.Requests)
 
 	containers := []any{map[string]any{"name": container, "resources": resources}}
 	patch := map[string]any{"spec": map[string]any{"containers": containers}}

@@ -171,7 +171,8 @@ func (r *Reconciler) admitPin(ctx context.Context, z *v1alpha1.InstanceResize) (
 	start := func(ctx context.Context) error {
 		x.State = crdtypes.TargetResizing
 		x.StartedAt = kube.MicroTime(r.now())
-		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, fmt.Sprintf("the placement of %q is being changed", x.Pod))
+		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning,
+			fmt.Sprintf("the placement of %q is being changed", x.Pod))
 		return r.status.update(ctx, z, after)
 	}
 
@@ -206,7 +207,8 @@ func (r *Reconciler) applyPin(ctx context.Context, z *v1alpha1.InstanceResize) (
 	case err != nil:
 		return 0, r.endPin(ctx, z, crdtypes.TargetFailed, reasonNotPinned, inventory.AgentCause(err))
 	case !pin.Unpin && !lifecycle.OnNUMANode(reply.GetResources(), pin.Node):
-		return 0, r.endPin(ctx, z, crdtypes.TargetFailed, reasonNotPinned, cmp.Or(strings.Join(reply.GetReasons(), "; "), firstReason(reply)))
+		return 0, r.endPin(ctx, z, crdtypes.TargetFailed, reasonNotPinned,
+			cmp.Or(strings.Join(reply.GetReasons(), "; "), firstReason(reply)))
 	}
 	return 0, r.endPin(ctx, z, crdtypes.TargetVerified, "Verified", placementText(reply.GetResources()))
 }
@@ -286,5 +288,6 @@ func (r *Reconciler) endPin(ctx context.Context, z *v1alpha1.InstanceResize, sta
 
 // placementText describes the cpuset that the agent has read back.
 func placementText(r *agentpb.Resources) string {
-	return fmt.Sprintf("the instance may use CPUs %s and the memory of NUMA nodes %s", cmp.Or(r.GetCpus(), "all"), cmp.Or(r.GetMemoryNodes(), "all"))
+	return fmt.Sprintf("the instance may use CPUs %s and the memory of NUMA nodes %s", cmp.Or(r.GetCpus(), "all"),
+		cmp.Or(r.GetMemoryNodes(), "all"))
 }

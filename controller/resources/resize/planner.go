@@ -43,6 +43,7 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	if d, err := z.Spec.Timeout.Parse(); err != nil || d < 0 {
 		return nil, kube.Reject("InvalidTimeout", "the timeout %q must be between 1s and 24h", z.Spec.Timeout), nil
 	}
+
 	t := &z.Spec.Target
 	p, own, no, err := pl.inventory.AcceptedPolicy(ctx, z.Namespace, t.Policy)
 	if no != nil || err != nil {
@@ -51,7 +52,10 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	if no := inventory.CheckRolesKnown(p, own, t.Role); no != nil {
 		return nil, no, nil
 	}
-	z.Status.Soak, z.Status.Approval, z.Status.FourEyes = z.Spec.Soak, z.Spec.Approval, false
+
+	z.Status.Soak = z.Spec.Soak
+	z.Status.Approval = z.Spec.Approval
+	z.Status.FourEyes = false
 	if d := p.Spec.Resize; d != nil && !lifecycle.AutomaticGrowth(z) {
 		if z.Spec.Soak == nil && !lifecycle.Restores(z) {
 			z.Status.Soak = d.Soak
@@ -60,6 +64,7 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 			z.Status.Approval = d.Approval
 		}
 	}
+
 	requireFourEyes(z, p)
 	var fit []inventory.Member
 	for _, m := range own {
@@ -70,12 +75,14 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	if no := inventory.CheckNamedPods(t.Pods, fit, p); no != nil {
 		return nil, no, nil
 	}
+
 	switch n := len(fit); {
 	case n == 0:
 		return nil, inventory.NoMatch(p, own, t.Role), nil
 	case n > v1alpha1.MaxTargets:
 		return nil, kube.Reject("TooMany", "%d instances match, but a resize supports at most %d", n, v1alpha1.MaxTargets), nil
 	}
+
 	uncertainRoles := inventory.CheckResizeRoles(p, z, own, fit)
 	if lifecycle.AutomaticGrowth(z) {
 		no = checkAutomaticGrowth(z, p)
@@ -85,10 +92,12 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	if no != nil {
 		return nil, no, nil
 	}
+
 	if z.Spec.NUMA != nil {
 		targets, no := pl.planPin(ctx, z, p, fit[0])
 		return targets, no, nil
 	}
+
 	slices.SortFunc(fit, func(a, b inventory.Member) int {
 		return cmp.Or(cmp.Compare(inventory.RoleOrder(a.Role), inventory.RoleOrder(b.Role)), cmp.Compare(a.Pod.Name, b.Pod.Name))
 	})
@@ -96,6 +105,7 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	if err != nil {
 		return nil, kube.RejectTransient("NotChecked", "%s", err), nil
 	}
+
 	targets := make([]v1alpha1.ResizeTargetStatus, len(fit))
 	refusals := make([]*kube.Rejection, len(fit))
 	kube.Parallelize(len(fit), func(i int) { targets[i], refusals[i] = pl.planTarget(ctx, z, p, fit[i], vpas) })
@@ -103,13 +113,20 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 		if no != nil {
 			m := fit[i]
 			targets[i] = v1alpha1.ResizeTargetStatus{
-				Pod: m.Pod.Name, UID: string(m.Pod.UID), Node: m.Pod.Spec.NodeName, Role: string(m.Role), State: crdtypes.TargetRefused, Message: kube.Clip(no.Message),
+				Pod:     m.Pod.Name,
+				UID:     string(m.Pod.UID),
+				Node:    m.Pod.Spec.NodeName,
+				Role:    string(m.Role),
+				State:   crdtypes.TargetRefused,
+				Message: kube.Clip(no.Message),
 			}
 		}
 	}
+
 	if uncertainRoles != nil && anyShrinks(z, targets) {
 		return nil, uncertainRoles, nil
 	}
+
 	skipFailed(z, fit, targets, refusals)
 	warnOfOwners(z, p, fit, targets)
 	if no := mergeRejections(refusals); no != nil {
@@ -118,6 +135,7 @@ func (pl *planner) plan(ctx context.Context, z *v1alpha1.InstanceResize) ([]v1al
 	if no := pl.capacity.checkRequests(ctx, z.Namespace, targets, &z.Spec.Resources); no != nil {
 		return targets, no, nil
 	}
+
 	planned := z.DeepCopy()
 	planned.Status.Targets = targets
 	return targets, checkQuota(ctx, pl.kube.Current(), pl.agents.Status, planned), nil
@@ -261,7 +279,8 @@ func (pl *planner) planTarget(
 func (pl *planner) chooseMethod(
 	ctx context.Context, z *v1alpha1.InstanceResize, p *v1alpha1.DatabasePolicy, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod,
 ) *kube.Rejection {
-	want, agent := &z.Spec.Resources, pl.inventory.AgentOf(pod).Reply
+	want := &z.Spec.Resources
+	agent := pl.inventory.AgentOf(pod).Reply
 	writer := inventory.WriterOf(p, pod, agent)
 	var err error
 	// An old kubelet can resize with a feature gate. The API server knows that, but only for a running container.
@@ -269,16 +288,19 @@ func (pl *planner) chooseMethod(
 		err = pl.actuator.patchLimits(ctx, pod, x, want, false, true)
 		writer.Agent = notServed(err) || kubeletTooOld(err)
 	}
+
 	if err != nil && !writer.Agent && rejected(x.Pod, err).Transient {
 		return rejected(x.Pod, err) // the writer is still unknown
 	}
 	if no := writer.Check(acceptedRisks(z)...); no != nil {
 		return no
 	}
+
 	x.ObservedOwner = observedOwner(writer)
 	switch {
 	case writer.Agent:
-		x.Method, x.Requests = methodAgent, nil
+		x.Method = methodAgent
+		x.Requests = nil
 		return nil
 	case err != nil:
 		return rejected(x.Pod, err)
@@ -301,9 +323,11 @@ func (pl *planner) checkOnNode(
 	default:
 		now, err = pl.actuator.applyByAgent(ctx, z, x, want, true)
 		if temporary(err) {
-			now, err = pl.observer.kernelSize(x), nil
+			now = pl.observer.kernelSize(x)
+			err = nil
 		}
 	}
+
 	if err != nil {
 		return cmp.Or(pl.capacity.rejection(ctx, z.Namespace, x, want, err), rejected(x.Pod, err))
 	}
@@ -333,7 +357,8 @@ func rejected(pod string, err error) *kube.Rejection {
 		return kube.Reject(string(v1alpha1.RiskUnknownCache), "pod %q: %s; upgrade it, or %s", pod, err, acceptCacheAdvice)
 	case reasonOf(err) == agentpb.Rejection_UNSUPPORTED:
 		return kube.Reject("Rejected", "the agent of pod %q is too old for this resize: upgrade it", pod)
-	case errors.As(err, &answer) && answer.Status().Code < 500 && answer.Status().Code != 429, status.Code(err) != codes.Unknown && !fleet.Uncertain(err):
+	case errors.As(err, &answer) && answer.Status().Code < 500 && answer.Status().Code != 429,
+		status.Code(err) != codes.Unknown && !fleet.Uncertain(err):
 		return kube.Reject("Rejected", "pod %q cannot be resized: %s", pod, inventory.AgentCause(err))
 	}
 	return kube.RejectTransient("NotChecked", "could not check whether pod %q can be resized: %s", pod, fleet.Text(err))
@@ -347,17 +372,21 @@ func resizable(pod *corev1.Pod, x *v1alpha1.ResizeTargetStatus, want *v1alpha1.R
 		if new.Sign() <= 0 {
 			return kube.Reject("InvalidSize", "the new %s limit %s must be greater than 0", name, new.String())
 		}
+
 		for _, p := range c.ResizePolicy {
 			if p.ResourceName == name && p.RestartPolicy == corev1.RestartContainer {
-				return kube.Reject("WouldRestart", "container %q of pod %q restarts when its %s changes (resizePolicy RestartContainer): set NotRequired in the pod template", x.Container, pod.Name, name)
+				return kube.Reject("WouldRestart",
+					"container %q of pod %q restarts when its %s changes (resizePolicy RestartContainer): set NotRequired in the pod template", x.Container, pod.Name, name)
 			}
 		}
+
 		request, has := c.Resources.Requests[name]
 		old := limits[name]
 		// The original request is not recorded, so a rollback could not restore a request that was
 		// lowered to fit the limit.
 		if has && x.Requests == nil && request.Cmp(old) != 0 && request.Cmp(new) >= 0 {
-			return kube.Reject("BelowRequest", "the new %s limit %s of pod %q must be greater than the request of %s: a resize changes a request only if it equals the limit, or with spec.resize.scaleRequests in the policy", name, new.String(), pod.Name, request.String())
+			return kube.Reject("BelowRequest",
+				"the new %s limit %s of pod %q must be greater than the request of %s: a resize changes a request only if it equals the limit, or with spec.resize.scaleRequests in the policy", name, new.String(), pod.Name, request.String())
 		}
 	}
 	return nil
@@ -397,7 +426,9 @@ func mayWait(x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod, want *v1alpha1.Res
 }
 
 // soakLimits computes a target's guard limits from its measurements before the resize.
-func (pl *planner) soakLimits(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) ([]crdtypes.GuardStatus, *kube.Rejection) {
+func (pl *planner) soakLimits(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus,
+) ([]crdtypes.GuardStatus, *kube.Rejection) {
 	plan := soakPlan(z, x)
 	if !plan.Monitored() {
 		return nil, nil
@@ -410,8 +441,10 @@ func (pl *planner) soakLimits(ctx context.Context, z *v1alpha1.InstanceResize, x
 			return nil, kube.Reject("InvalidSoak", "the soak duration %q must be between 30s and 24h", plan.Soak.Duration)
 		}
 	}
+
 	plan.NoUpstream = pl.observer.hasNoUpstream(ctx, z, x)
-	now, instance := pl.now(), z.Namespace+"/"+x.Pod+"/"+x.Container
+	now := pl.now()
+	instance := z.Namespace + "/" + x.Pod + "/" + x.Container
 	m := pl.inventory.History(ctx, x.Node, instance, now.Add(-guard.Baseline), now)
 	guards, err := plan.Guards(m.Steps, now)
 	var violation *guard.BaselineViolation
@@ -428,8 +461,11 @@ func (pl *planner) soakLimits(ctx context.Context, z *v1alpha1.InstanceResize, x
 	case err != nil:
 		return nil, kube.Reject("NotMeasured", "a guard cannot monitor pod %q: %s", x.Pod, err)
 	}
+
 	for i := range guards {
-		guards[i].Pod, guards[i].Node, guards[i].Instance = x.Pod, x.Node, instance
+		guards[i].Pod = x.Pod
+		guards[i].Node = x.Node
+		guards[i].Instance = instance
 	}
 	return guards, nil
 }

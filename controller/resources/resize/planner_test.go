@@ -22,9 +22,11 @@ func TestRejectedResizeNamesThePodOnce(t *testing.T) {
 }
 
 func TestMergedRejectionIsTransientOnlyIfAllAre(t *testing.T) {
-	soon, final := kube.RejectTransient("NotChecked", "soon"), kube.Reject("NoLimit", "final")
+	soon := kube.RejectTransient("NotChecked", "soon")
+	final := kube.Reject("NoLimit", "final")
 	require.Nil(t, mergeRejections([]*kube.Rejection{nil, nil}))
-	require.Equal(t, &kube.Rejection{Reason: "NotChecked", Message: "soon; soon", Transient: true}, mergeRejections([]*kube.Rejection{soon, nil, soon}))
+	require.Equal(t, &kube.Rejection{Reason: "NotChecked", Message: "soon; soon", Transient: true},
+		mergeRejections([]*kube.Rejection{soon, nil, soon}))
 	require.Equal(t, &kube.Rejection{Reason: "NoLimit", Message: "soon; final"}, mergeRejections([]*kube.Rejection{soon, final}))
 }
 
@@ -43,9 +45,15 @@ func TestStepsComeToAnEnd(t *testing.T) {
 }
 
 func TestStaleKubeletConditionIsIgnored(t *testing.T) {
-	pod, memory := fixture.Pod(1), resource.MustParse("2Gi")
+	pod := fixture.Pod(1)
+	memory := resource.MustParse("2Gi")
 	pod.Generation = 2
-	c := corev1.PodCondition{Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: corev1.PodReasonInfeasible, Message: "Node didn't have enough capacity: memory, requested: 8589934592, capacity: 4294967296"}
+	c := corev1.PodCondition{
+		Type:    corev1.PodResizePending,
+		Status:  corev1.ConditionTrue,
+		Reason:  corev1.PodReasonInfeasible,
+		Message: "Node didn't have enough capacity: memory, requested: 8589934592, capacity: 4294967296",
+	}
 	for generation, says := range map[int64]string{1: "waiting for the kubelet", 2: "kubelet: PodResizePending Infeasible: " + c.Message} {
 		c.ObservedGeneration = generation
 		pod.Status.Conditions = []corev1.PodCondition{c}

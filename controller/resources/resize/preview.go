@@ -59,7 +59,9 @@ func (r *Reconciler) Preview(ctx context.Context, pod *corev1.Pod, member *fit.M
 }
 
 // preflight validates the resize that a user would create for one pod.
-func (r *Reconciler) preflight(ctx context.Context, pod *corev1.Pod, member *fit.Member, want *v1alpha1.ResizeResources) (query.FitAnswer, error) {
+func (r *Reconciler) preflight(
+	ctx context.Context, pod *corev1.Pod, member *fit.Member, want *v1alpha1.ResizeResources,
+) (query.FitAnswer, error) {
 	if member == nil {
 		return query.FitAnswer{
 			Verdict: query.FitUnknown,

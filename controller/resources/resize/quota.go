@@ -34,6 +34,7 @@ func checkQuota(ctx context.Context, reader client.Reader, agents agentStatus, z
 	if !usesAgent(z) && (!grows || lifecycle.ResizeInProgress(z)) {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
 	defer cancel()
 	ns, err := readNamespace(ctx, reader, agents, z, grows)
@@ -41,8 +42,10 @@ func checkQuota(ctx context.Context, reader client.Reader, agents agentStatus, z
 		if !grows || !usesAgent(z) {
 			return nil // no quota can be exceeded
 		}
-		return kube.RejectTransient("NotChecked", "could not check the ResourceQuotas and LimitRanges of namespace %q: %s", z.Namespace, err)
+		return kube.RejectTransient("NotChecked", "could not check the ResourceQuotas and LimitRanges of namespace %q: %s",
+			z.Namespace, err)
 	}
+
 	podsAfter := slices.Clone(ns.Pods)
 	var inCgroups, inSpecs []quota.Change
 	for _, x := range pending {
@@ -57,6 +60,7 @@ func checkQuota(ctx context.Context, reader client.Reader, agents agentStatus, z
 		*pod = *resized(pod, &x, growth(x.From, want))
 		inSpecs = append(inSpecs, change)
 	}
+
 	if err := ns.CheckLimitRanges(inCgroups); err != nil {
 		return kube.Reject("OutsideLimitRange", "%s", err)
 	}
@@ -91,15 +95,18 @@ func readNamespace(
 			return nil, fmt.Errorf("list LimitRanges: %w", err)
 		}
 	}
+
 	if withQuotas {
 		if err := reader.List(ctx, &quotas, in); err != nil {
 			return nil, fmt.Errorf("list ResourceQuotas: %w", err)
 		}
 	}
+
 	ns := &quota.Namespace{Quotas: slices.DeleteFunc(quotas.Items, quota.Irrelevant), LimitRanges: ranges.Items}
 	if len(ns.Quotas) == 0 && len(ns.LimitRanges) == 0 {
 		return ns, nil
 	}
+
 	// Read the resizes before the agents' status, so that a resize that finishes in between is still
 	// counted.
 	for _, list := range []client.ObjectList{&resizes, &policies, &pods} {
@@ -107,11 +114,14 @@ func readNamespace(
 			return nil, fmt.Errorf("read the namespace's usage: %w", err)
 		}
 	}
-	ns.Pods, ns.Limits = slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return kube.PodTerminated(&pod) }), quota.Limits{}
+
+	ns.Pods = slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return kube.PodTerminated(&pod) })
+	ns.Limits = quota.Limits{}
 	measured, err := addCgroupLimits(ns, agents, policies.Items)
 	if err != nil && usesAgent(z) {
 		return nil, err
 	}
+
 	for i := range resizes.Items {
 		addPromisedLimits(ns.Limits, &resizes.Items[i], resizes.Items[i].UID == z.UID, measured)
 	}
@@ -129,11 +139,13 @@ func addCgroupLimits(
 		if pod.Spec.NodeName == "" {
 			continue
 		}
+
 		s, err := agents(pod.Spec.NodeName)
 		// A pod on a lost node must not block the survivors. Its resizes still count; see addPromisedLimits.
 		if s.Reply == nil && len(ns.Quotas) > 0 && kube.PodReady(pod) && selectedByAny(policies, pod) {
 			unknown = fmt.Errorf("the current size of pod %q is unknown: %w", pod.Name, err)
 		}
+
 		for _, c := range pod.Spec.Containers {
 			in := instanceIn(s.Reply, &v1alpha1.ResizeTargetStatus{UID: string(pod.UID), Container: c.Name})
 			if in.GetResources() == nil || in.GetError() != "" {

@@ -97,7 +97,15 @@ func NewReconciler(
 		reserved:  map[string]reservation{},
 	}
 	r.actuator = &actuator{kube: c, agents: agents, observer: r.observer, capacity: r.capacity, log: log}
-	r.planner = &planner{kube: c, agents: agents, inventory: inv, observer: r.observer, actuator: r.actuator, capacity: r.capacity, now: now}
+	r.planner = &planner{
+		kube:      c,
+		agents:    agents,
+		inventory: inv,
+		observer:  r.observer,
+		actuator:  r.actuator,
+		capacity:  r.capacity,
+		now:       now,
+	}
 	r.status = &statusWriter{kube: c, agents: agents, requesters: requesters, log: log, now: now}
 	r.drift = &driftDetector{kube: c, observer: r.observer, status: r.status}
 	return r
@@ -115,6 +123,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if ok, err := r.kube.Fetch(ctx, "resize", name, &z); !ok {
 		return 0, err
 	}
+
 	switch copied := kube.CheckOriginal(&z); {
 	case z.DeletionTimestamp != nil:
 		return 0, nil
@@ -144,11 +153,13 @@ func (r *Reconciler) start(ctx context.Context, z *v1alpha1.InstanceResize) (tim
 	if no := r.term.CheckDeadline(z.CreationTimestamp.Time, 0); no != nil {
 		return 0, r.reject(ctx, z, nil, no)
 	}
+
 	after := z.DeepCopy()
 	targets, no, err := r.planner.plan(ctx, after)
 	if err != nil {
 		return 0, err
 	}
+
 	st := &after.Status
 	if no != nil {
 		if no.Transient && r.term.Waited(z.CreationTimestamp.Time) <= lifecycle.StartGrace {
@@ -158,35 +169,46 @@ func (r *Reconciler) start(ctx context.Context, z *v1alpha1.InstanceResize) (tim
 		}
 		return 0, r.reject(ctx, z, targets, no)
 	}
+
 	if st.FourEyes && !z.Spec.DryRun && cmp.Or(st.RequestedBy, r.requesters.Creator(z)) == "" {
 		return 0, r.reject(ctx, z, targets, requester.RejectUnknown(z.Spec.Target.Policy))
 	}
+
 	st.Targets = targets
-	st.Phase, st.Progress = v1alpha1.ResizeRunning, progress(st.Targets)
-	setCondition(after, v1alpha1.ResizeAccepted, metav1.ConditionTrue, "Accepted", fmt.Sprintf("%d targets were checked by a dry run", len(targets)))
+	st.Phase = v1alpha1.ResizeRunning
+	st.Progress = progress(st.Targets)
+	setCondition(after, v1alpha1.ResizeAccepted, metav1.ConditionTrue, "Accepted",
+		fmt.Sprintf("%d targets were checked by a dry run", len(targets)))
 	if z.Spec.DryRun {
-		st.Phase, st.Progress = v1alpha1.ResizeDryRun, ""
+		st.Phase = v1alpha1.ResizeDryRun
+		st.Progress = ""
 		blocker, err := r.gate.MaintenanceBlocker(ctx, after)
 		if err != nil {
 			return 0, err
 		}
+
 		message := "dry run: nothing was changed"
 		if blocker != "" && z.Spec.NUMA != nil {
 			message += "; it would not start now, because " + blocker
 		} else if blocker != "" {
 			message += "; the decrease would not start now, because " + blocker
 		}
+
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, "DryRun", message)
 		return 0, r.status.update(ctx, z, after)
 	}
+
 	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, "starting with the first instance")
 	return r.advance(ctx, z, after)
 }
 
 // reject ends a resize that has changed nothing.
-func (r *Reconciler) reject(ctx context.Context, z *v1alpha1.InstanceResize, targets []v1alpha1.ResizeTargetStatus, no *kube.Rejection) error {
+func (r *Reconciler) reject(
+	ctx context.Context, z *v1alpha1.InstanceResize, targets []v1alpha1.ResizeTargetStatus, no *kube.Rejection,
+) error {
 	after := z.DeepCopy()
-	after.Status.Targets, after.Status.Phase = targets, v1alpha1.ResizeRefused
+	after.Status.Targets = targets
+	after.Status.Phase = v1alpha1.ResizeRefused
 	setCondition(after, v1alpha1.ResizeAccepted, metav1.ConditionFalse, no.Reason, no.Message)
 	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, no.Reason, "nothing was changed")
 	return r.status.update(ctx, z, after)
@@ -197,6 +219,7 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 	if z.Spec.NUMA != nil {
 		return r.stepPin(ctx, z)
 	}
+
 	r.capacity.reserve(ctx, z)
 	if err := r.recordApprovals(ctx, z); err != nil {
 		return 0, err
@@ -204,6 +227,7 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 	if err := r.recordAbort(ctx, z); err != nil {
 		return 0, err
 	}
+
 	for i := range z.Status.Targets {
 		if no := validateRecord(z, &z.Status.Targets[i]); no != nil {
 			return r.fail(ctx, z, i, no)
@@ -214,9 +238,11 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 	} else if i >= 0 {
 		return r.startRollback(ctx, z, z.DeepCopy(), i, reasonRestarted, why)
 	}
+
 	if i := slices.IndexFunc(z.Status.Targets, isRollingBack); i >= 0 {
 		return r.rollBackTarget(ctx, z, i)
 	}
+
 	for i := range z.Status.Targets {
 		switch state := z.Status.Targets[i].State; {
 		case inProgress(state) && lifecycle.ResizeAbandoned(z):
@@ -232,9 +258,11 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 			return r.soakTarget(ctx, z, i)
 		}
 	}
+
 	if waits(z) {
 		return r.awaitAdmission(ctx, z)
 	}
+
 	after := z.DeepCopy()
 	i, to := r.nextTarget(ctx, after)
 	if i < 0 {
@@ -245,6 +273,7 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 		r.capacity.reserve(ctx, z)
 		return 0, nil
 	}
+
 	x := &after.Status.Targets[i]
 	if r.observer.isLost(ctx, z, x) {
 		return r.skip(ctx, z, i, nodeLost)
@@ -260,6 +289,7 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 			return heldInterval, r.status.update(ctx, z, after) // a spec change causes an event, but a role change needs polling
 		}
 	}
+
 	pod, no, err := r.observer.targetPod(ctx, z, x)
 	if err != nil {
 		return 0, err
@@ -286,10 +316,14 @@ func (r *Reconciler) step(ctx context.Context, z *v1alpha1.InstanceResize) (time
 			return r.leaveGrown(ctx, z, i, "not rolled back, because it has grown since: "+no.Message)
 		}
 	}
+
 	if no != nil {
 		return r.fail(ctx, z, i, no)
 	}
-	x.State, x.StartedAt, x.FinishedAt = to, kube.MicroTime(r.now()), nil
+
+	x.State = to
+	x.StartedAt = kube.MicroTime(r.now())
+	x.FinishedAt = nil
 	taken, no, err := r.admit(ctx, z, after, i)
 	switch {
 	case no != nil && !lifecycle.ResizeInProgress(z):
@@ -315,17 +349,21 @@ func (r *Reconciler) nextTarget(ctx context.Context, z *v1alpha1.InstanceResize)
 	if lifecycle.RollingBack(z) {
 		return lastVerified(z.Status.Targets), crdtypes.TargetRollingBack
 	}
-	roles, told := map[string]v1alpha1.Role{}, true
+
+	roles := map[string]v1alpha1.Role{}
+	told := true
 	if p, own, no, err := r.inventory.AcceptedPolicy(ctx, z.Namespace, z.Spec.Target.Policy); err == nil && no == nil {
 		told = inventory.DetectsRoles(p, own)
 		for _, m := range own {
 			roles[string(m.Pod.UID)] = m.Role
 		}
 	}
+
 	var busy map[string]string
 	if lifecycle.OnlyGrows(z) && len(z.Status.Targets) > 1 {
 		busy, _ = r.gate.BusyTargets(ctx, r.kube, z) // this only sets the order; admission checks again
 	}
+
 	best := -1
 	for i := range z.Status.Targets {
 		x := &z.Status.Targets[i]
@@ -375,7 +413,8 @@ func (r *Reconciler) checkHeld(ctx context.Context, z *v1alpha1.InstanceResize, 
 		return lifecycle.ReasonSuspended, disruption.ResizesSuspended
 	}
 	if z.Spec.Suspend {
-		return lifecycle.ReasonSuspended, fmt.Sprintf("the resize is suspended: %q and the remaining instances wait until spec.suspend is unset", x.Pod)
+		return lifecycle.ReasonSuspended, fmt.Sprintf(
+			"the resize is suspended: %q and the remaining instances wait until spec.suspend is unset", x.Pod)
 	}
 	if p, err := policyOf(ctx, r.kube, z); err == nil {
 		requireFourEyes(z, p) // the policy may have changed while the resize waited
@@ -384,17 +423,21 @@ func (r *Reconciler) checkHeld(ctx context.Context, z *v1alpha1.InstanceResize, 
 			return reasonWaits, closed
 		}
 	}
-	asks := z.Status.Approval == v1alpha1.ApprovalEach || z.Status.Approval == v1alpha1.ApprovalPrimary && x.Role != string(v1alpha1.Replica)
+
+	asks := z.Status.Approval == v1alpha1.ApprovalEach ||
+		z.Status.Approval == v1alpha1.ApprovalPrimary && x.Role != string(v1alpha1.Replica)
 	if why := requester.Objection(z.Status.RequestedBy, x.ApprovedBy); asks && z.Status.FourEyes && why != "" {
 		return reasonApproval, fmt.Sprintf("%q is waiting for approval: %s", x.Pod, why)
 	}
 	if !asks || slices.Contains(z.Spec.Approved, x.Pod) {
 		return "", ""
 	}
+
 	what := "instance"
 	if x.Role != "" {
 		what = x.Role
 	}
+
 	message = fmt.Sprintf("%s %q is waiting for approval: add it to spec.approved", what, x.Pod)
 	if x.Role == string(v1alpha1.Primary) {
 		message += ", or switch over first"
@@ -405,11 +448,14 @@ func (r *Reconciler) checkHeld(ctx context.Context, z *v1alpha1.InstanceResize, 
 }
 
 // prepareTarget records a target's current size and guards before it is resized.
-func (r *Reconciler) prepareTarget(ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod) *kube.Rejection {
+func (r *Reconciler) prepareTarget(
+	ctx context.Context, z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, pod *corev1.Pod,
+) *kube.Rejection {
 	from, no := r.observer.sizeNow(x, pod, &z.Spec.Resources)
 	if no != nil {
 		return no
 	}
+
 	from = cmp.Or(from, x.From)
 	if no := checkStillGrows(z, x.Pod, from); no != nil {
 		return no
@@ -418,15 +464,20 @@ func (r *Reconciler) prepareTarget(ctx context.Context, z *v1alpha1.InstanceResi
 		return kube.Reject("Changed", "pod %q has grown to %s while the resize waited", x.Pod, sizeText(from))
 	}
 	if x.Cache != nil && x.From != nil && from.Memory.Cmp(*x.From.Memory) != 0 {
-		return kube.Reject("Changed", "the memory limit of pod %q was %s when its cache was measured, but is now %s", x.Pod, x.From.Memory, from.Memory)
+		return kube.Reject("Changed", "the memory limit of pod %q was %s when its cache was measured, but is now %s", x.Pod, x.From.Memory,
+			from.Memory)
 	}
+
 	if s := kube.ContainerStatus(pod, x.Container); s != nil {
 		x.Restarts = s.RestartCount
 	}
 	if x.Requests != nil {
 		x.Requests = lowRequests(kube.Container(pod, x.Container), from)
 	}
-	x.From, x.Asked, x.Message = from, from, "from "+sizeText(from)+" to "+sizeText(&z.Spec.Resources)
+
+	x.From = from
+	x.Asked = from
+	x.Message = "from " + sizeText(from) + " to " + sizeText(&z.Spec.Resources)
 	// Use a current baseline instead of the one from the start of the whole resize.
 	if now, no := r.planner.soakLimits(ctx, z, x); no == nil {
 		x.Guards = now
@@ -487,6 +538,7 @@ func (r *Reconciler) awaitAdmission(ctx context.Context, z *v1alpha1.InstanceRes
 	if next >= 0 && inventory.Promoted(z, "", v1alpha1.Role(after.Status.Targets[next].Role)) != "" {
 		next = -1 // the targets are selected again, so there is no need to wait for this one
 	}
+
 	who, err := r.gate.ResizeBlocker(ctx, r.kube, z, next)
 	if err != nil {
 		return 0, err
@@ -498,26 +550,32 @@ func (r *Reconciler) awaitAdmission(ctx context.Context, z *v1alpha1.InstanceRes
 			return 0, err
 		case no == nil:
 			for i := range targets {
-				if at := slices.IndexFunc(z.Status.Targets, func(x v1alpha1.ResizeTargetStatus) bool { return x.Pod == targets[i].Pod }); at >= 0 {
+				if at := slices.IndexFunc(z.Status.Targets,
+					func(x v1alpha1.ResizeTargetStatus) bool { return x.Pod == targets[i].Pod }); at >= 0 {
 					targets[i].ApprovedBy = z.Status.Targets[at].ApprovedBy
 				}
 			}
 			after.Status.Targets = targets
-			setCondition(after, v1alpha1.ResizeAccepted, metav1.ConditionTrue, "Accepted", fmt.Sprintf("%d targets were checked by a dry run", len(targets)))
+			setCondition(after, v1alpha1.ResizeAccepted, metav1.ConditionTrue, "Accepted",
+				fmt.Sprintf("%d targets were checked by a dry run", len(targets)))
 			setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, "starting with the first instance")
 			return r.advance(ctx, z, after)
 		}
+
 		// The condition records how long the rejection has lasted. Give up after the grace period, so
 		// that a forgotten resize does not start much later.
 		was := meta.FindStatusCondition(z.Status.Conditions, v1alpha1.ResizeAccepted)
-		if !no.Transient || was != nil && was.Status == metav1.ConditionFalse && r.now().Sub(was.LastTransitionTime.Time) > lifecycle.StartGrace {
+		if !no.Transient ||
+			was != nil && was.Status == metav1.ConditionFalse && r.now().Sub(was.LastTransitionTime.Time) > lifecycle.StartGrace {
 			return 0, r.reject(ctx, z, targets, no)
 		}
+
 		who = no.Message
 		accepted := kube.Condition(v1alpha1.ResizeAccepted, metav1.ConditionFalse, z.Generation, no.Reason, no.Message)
 		accepted.LastTransitionTime = metav1.NewTime(r.now())
 		meta.SetStatusCondition(&after.Status.Conditions, accepted)
 	}
+
 	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits, who)
 	return waitInterval, r.status.update(ctx, z, after)
 }
@@ -534,9 +592,11 @@ func (r *Reconciler) recordApprovals(ctx context.Context, z *v1alpha1.InstanceRe
 // recordAbort records an abort and starts the rollback of the current target. Completed targets are
 // rolled back afterward.
 func (r *Reconciler) recordAbort(ctx context.Context, z *v1alpha1.InstanceResize) error {
-	if c := meta.FindStatusCondition(z.Status.Conditions, v1alpha1.ResizeComplete); !z.Spec.Abort || lifecycle.ResizeAbandoned(z) || c != nil && c.Reason == lifecycle.ReasonAborted {
+	if c := meta.FindStatusCondition(z.Status.Conditions,
+		v1alpha1.ResizeComplete); !z.Spec.Abort || lifecycle.ResizeAbandoned(z) || c != nil && c.Reason == lifecycle.ReasonAborted {
 		return nil
 	}
+
 	after := z.DeepCopy()
 	st := &after.Status
 	st.Next = ""
@@ -544,11 +604,15 @@ func (r *Reconciler) recordAbort(ctx context.Context, z *v1alpha1.InstanceResize
 	if who := r.requesters.Aborter(z); who != "" {
 		message += " " + requester.By(who)
 	}
+
 	for i := range st.Targets {
 		if x := &st.Targets[i]; inProgress(x.State) {
-			x.State, x.StartedAt, x.Message = crdtypes.TargetRollingBack, kube.MicroTime(r.now()), message
+			x.State = crdtypes.TargetRollingBack
+			x.StartedAt = kube.MicroTime(r.now())
+			x.Message = message
 		}
 	}
+
 	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, lifecycle.ReasonAborted, message+rollbackSuffix)
 	return r.status.update(ctx, z, after)
 }
@@ -558,7 +622,9 @@ func validateRecord(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus) 
 	if x.State == crdtypes.TargetFailed || x.State == crdtypes.TargetRolledBack || x.State == crdtypes.TargetSkipped {
 		return nil // this target needs no further changes
 	}
-	wrong, had := x.StartedAt == nil && inProgress(x.State), resourceList(x.From)
+
+	wrong := x.StartedAt == nil && inProgress(x.State)
+	had := resourceList(x.From)
 	for name := range resourceList(&z.Spec.Resources) {
 		if _, known := had[name]; !known {
 			wrong = true
@@ -579,20 +645,27 @@ func (r *Reconciler) fail(ctx context.Context, z *v1alpha1.InstanceResize, i int
 	if why.Reason == reasonRestarted && smaller(x.From, &z.Spec.Resources) {
 		return r.startRollback(ctx, z, after, i, why.Reason, why.Message)
 	}
+
 	deleted := why.Reason == reasonReplaced
 	if (deleted || why.Reason == reasonRestarted) && maySkip(z) && !mayHaveHarmed(z, x, deleted) {
 		return r.skip(ctx, z, i, why.Message)
 	}
-	x.State, x.FinishedAt, x.Message = crdtypes.TargetFailed, kube.MicroTime(r.now()), kube.Clip(why.Message)
+
+	x.State = crdtypes.TargetFailed
+	x.FinishedAt = kube.MicroTime(r.now())
+	x.Message = kube.Clip(why.Message)
 	after.Status.Progress = progress(after.Status.Targets)
 	if z.Spec.Abort {
 		return r.advance(ctx, z, after)
 	}
+
 	after.Status.Phase = v1alpha1.ResizeFailed
-	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, why.Reason, why.Message+"; the resize stopped here, see status.targets for the other instances")
+	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, why.Reason,
+		why.Message+"; the resize stopped here, see status.targets for the other instances")
 	if err := r.status.update(ctx, z, after); err != nil {
 		return 0, err
 	}
+
 	r.capacity.reserve(ctx, z)
 	return 0, nil
 }
@@ -603,23 +676,31 @@ func (r *Reconciler) finish(ctx context.Context, z *v1alpha1.InstanceResize) {
 	st.Progress = progress(st.Targets)
 	if !lifecycle.RollingBack(z) {
 		st.Phase = v1alpha1.ResizeDone
-		complete, reason, message := metav1.ConditionTrue, "Verified", completionMessage(z)
+		complete := metav1.ConditionTrue
+		reason := "Verified"
+		message := completionMessage(z)
 		if skipped := skippedMessage(z); skipped != "" {
 			st.Phase = v1alpha1.ResizeFailed
-			complete, reason, message = metav1.ConditionFalse, lifecycle.ReasonMembersSkipped, skipped
+			complete = metav1.ConditionFalse
+			reason = lifecycle.ReasonMembersSkipped
+			message = skipped
 		}
+
 		if z.Spec.Cache == v1alpha1.CacheFollow {
 			message += r.actuator.keepCaches(ctx, z)
 		}
+
 		setCondition(z, v1alpha1.ResizeComplete, complete, reason, message)
 		return
 	}
+
 	st.Phase = v1alpha1.ResizeRolledBack
 	for _, x := range st.Targets {
 		if x.State == crdtypes.TargetFailed || x.State == crdtypes.TargetSkipped && x.StartedAt != nil {
 			st.Phase = v1alpha1.ResizeFailed
 		}
 	}
+
 	for i := range st.Conditions {
 		if c := &st.Conditions[i]; c.Type == v1alpha1.ResizeComplete {
 			what := "all changes were rolled back"

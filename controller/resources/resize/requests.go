@@ -18,7 +18,10 @@ import (
 
 // A deferred request blocks the pod's other resizes, so it is withdrawn after these times. Memory waits longer,
 // because a request for CPU may be what blocks it.
-const cpuDeferral, memoryDeferral = 5 * time.Second, 15 * time.Second
+const (
+	cpuDeferral    = 5 * time.Second
+	memoryDeferral = 15 * time.Second
+)
 
 // requestsFor returns the requests that change with new limits. One that equals its limit always does, so that the pod
 // keeps its QoS class.
@@ -74,6 +77,7 @@ func unreserved(c *corev1.Container, x *v1alpha1.ResizeTargetStatus, want *v1alp
 		}
 		return fmt.Sprintf(warning, sizeText(sizeFrom(stale)), "raise it in the pod template")
 	}
+
 	low := lowRequests(c, growth(x.From, want))
 	if low == nil || x.Requests != nil {
 		return ""
@@ -100,10 +104,12 @@ func (r *Reconciler) deferredTooLong(
 	if kube.PendingResize(pod) == nil || r.now().Sub(x.StartedAt.Time) <= allowed {
 		return false
 	}
+
 	s := kube.ContainerStatus(pod, x.Container)
 	if s != nil && s.Resources != nil && reported(s.Resources.Limits, &z.Spec.Resources) {
 		return false // this size was granted, so the pending request is that of another resize
 	}
+
 	p, _ := policyOf(ctx, r.kube, z) // after an error, the timeout applies
 	return p.Spec.Autoscale.Acts() || restarted(x, pod) != "" || kube.Stopped(s)
 }
@@ -117,7 +123,8 @@ func (r *Reconciler) Withdraw(
 	if err := r.kube.Live.Get(ctx, client.ObjectKeyFromObject(cached), &pod); err != nil {
 		return false, err
 	}
-	c, s := kube.Container(&pod, container), kube.ContainerStatus(&pod, container)
+	c := kube.Container(&pod, container)
+	s := kube.ContainerStatus(&pod, container)
 	if kube.PendingResize(&pod) == nil || c == nil || s == nil || s.Resources == nil {
 		return false, nil
 	}

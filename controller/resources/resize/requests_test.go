@@ -21,7 +21,8 @@ containerStatuses: [{name: db, restartCount: 1, resources: {limits: {cpu: 1, mem
 	r := &Reconciler{kube: &kube.Client{Client: fake.NewClientBuilder().Build()}, now: time.Now}
 	x := &v1alpha1.ResizeTargetStatus{Container: "db", StartedAt: kube.MicroTime(time.Now().Add(-time.Minute))}
 	var granted, deferred v1alpha1.InstanceResize
-	granted.Spec.Resources.Memory, deferred.Spec.Resources.CPU = new(resource.MustParse("2Gi")), new(resource.MustParse("2"))
+	granted.Spec.Resources.Memory = new(resource.MustParse("2Gi"))
+	deferred.Spec.Resources.CPU = new(resource.MustParse("2"))
 	require.False(t, r.deferredTooLong(t.Context(), &granted, x, &pod))
 	require.True(t, r.deferredTooLong(t.Context(), &deferred, x, &pod))
 }

@@ -92,7 +92,8 @@ func lessCPU(has, want *v1alpha1.ResizeResources) bool {
 
 // growth returns the resources of want that exceed from.
 func growth(from, want *v1alpha1.ResizeResources) *v1alpha1.ResizeResources {
-	more, had := *want, resourceList(from)
+	more := *want
+	had := resourceList(from)
 	if was, ok := had[corev1.ResourceCPU]; ok && more.CPU != nil && more.CPU.Cmp(was) <= 0 {
 		more.CPU = nil
 	}
@@ -165,6 +166,7 @@ func effectiveSize(kernel *agentpb.Resources, spec *v1alpha1.ResizeResources, so
 	if bytes := kernel.GetMemoryLimitBytes(); has.Memory != nil && bytes > 0 {
 		has.Memory = resource.NewQuantity(bytes, resource.BinarySI)
 	}
+
 	for _, s := range append([]*v1alpha1.ResizeResources{spec}, some...) {
 		if s != nil && s.CPU != nil && has.CPU != nil && guard.SameCPU(kernel.GetCpuMillicores(), s.CPU.MilliValue()) {
 			has.CPU = s.CPU
@@ -184,7 +186,8 @@ func inKernel(got *agentpb.Resources, want *v1alpha1.ResizeResources) bool {
 }
 
 func kernelText(got *agentpb.Resources) string {
-	cpu, memory := "unlimited CPU", "unlimited memory"
+	cpu := "unlimited CPU"
+	memory := "unlimited memory"
 	if millicores := got.GetCpuMillicores(); millicores == 1000 {
 		cpu = "1 CPU"
 	} else if millicores > 0 {
@@ -211,11 +214,13 @@ func sizeOf(pod *corev1.Pod, container string, want *v1alpha1.ResizeResources) (
 	if c == nil {
 		return nil, kube.Reject("Unresolved", "pod %q has no container %q", pod.Name, container)
 	}
+
 	from := &v1alpha1.ResizeResources{}
 	for name := range resourceList(want) {
 		limit, ok := c.Resources.Limits[name]
 		if !ok {
-			return nil, kube.Reject("NoLimit", "container %q of pod %q has no %s limit: set one in the pod template first", container, pod.Name, name)
+			return nil, kube.Reject("NoLimit", "container %q of pod %q has no %s limit: set one in the pod template first", container,
+				pod.Name, name)
 		}
 		limit = limit.DeepCopy()
 		if name == corev1.ResourceCPU {

@@ -35,7 +35,8 @@ func skipFailed(
 	silent := []fleet.Reason{fleet.Unreachable, fleet.Stale} // the pods of a lost node stay ready for a while
 	for i, m := range members {
 		if no := refusals[i]; no != nil && (m.Unavailable() || slices.Contains(silent, fleet.Reason(no.Reason))) {
-			targets[i].State, refusals[i] = crdtypes.TargetSkipped, nil
+			targets[i].State = crdtypes.TargetSkipped
+			refusals[i] = nil
 		}
 	}
 }
@@ -78,13 +79,16 @@ func (ob *observer) healthOf(ctx context.Context, z *v1alpha1.InstanceResize, x 
 	if i < 0 {
 		return h
 	}
-	h.unavailable, h.unreachable = members[i].Unavailable(), ob.unreachable(x.Pod, x.Node)
+
+	h.unavailable = members[i].Unavailable()
+	h.unreachable = ob.unreachable(x.Pod, x.Node)
 	h.deleted = members[i].Pod.DeletionTimestamp != nil
 	h.dead = members[i].State.Down && members[i].State.NodeLost
 	failed := func(t v1alpha1.ResizeTargetStatus) bool { return skippedAsFailed(z, &t) }
 	if j := slices.IndexFunc(z.Status.Targets, failed); j >= 0 {
 		h.failedPeer = z.Status.Targets[j].Pod // it may no longer exist
 	}
+
 	for j, m := range members {
 		// Kubernetes notices a lost node later than a guard notices its effect.
 		if j != i && m.MayShareShard(members[i]) && (m.Unavailable() || ob.unreachable(m.Pod.Name, m.Pod.Spec.NodeName)) {
@@ -149,8 +153,12 @@ func (r *Reconciler) skip(ctx context.Context, z *v1alpha1.InstanceResize, i int
 		}
 		why += "; it may have either size"
 	}
-	x.State, x.FinishedAt, x.Message = crdtypes.TargetSkipped, kube.MicroTime(r.now()), kube.Clip(why)
-	x.Cache, after.Status.Next = nil, ""
+
+	x.State = crdtypes.TargetSkipped
+	x.FinishedAt = kube.MicroTime(r.now())
+	x.Message = kube.Clip(why)
+	x.Cache = nil
+	after.Status.Next = ""
 	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, fmt.Sprintf("%q was skipped", x.Pod))
 	return r.advance(ctx, z, after)
 }
@@ -167,6 +175,7 @@ func skippedMessage(z *v1alpha1.InstanceResize) string {
 	if len(skipped) == 0 {
 		return ""
 	}
+
 	return fmt.Sprintf("%d of %d instances have the new size and keep it; resize the others when they have recovered: %s",
 		len(targets)-len(skipped), len(targets), strings.Join(kube.ClipList(skipped, 8), ", "))
 }

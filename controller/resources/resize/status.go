@@ -46,6 +46,7 @@ func (sw *statusWriter) update(ctx context.Context, z, after *v1alpha1.InstanceR
 	if z.Status.Phase == "" {
 		after.Status.RequestedBy = cmp.Or(sw.requesters.Creator(z), after.Status.RequestedBy)
 	}
+
 	sw.measure(z, after)
 	if equality.Semantic.DeepEqual(z.Status, after.Status) {
 		return nil
@@ -56,6 +57,7 @@ func (sw *statusWriter) update(ctx context.Context, z, after *v1alpha1.InstanceR
 		}
 		return err
 	}
+
 	if was, is := z.Status.Phase, after.Status.Phase; was != is && is != v1alpha1.ResizePending {
 		c := meta.FindStatusCondition(after.Status.Conditions, v1alpha1.ResizeComplete)
 		if is == v1alpha1.ResizeRefused {
@@ -68,10 +70,12 @@ func (sw *statusWriter) update(ctx context.Context, z, after *v1alpha1.InstanceR
 		sw.kube.Events.Eventf(after, nil, kind, c.Reason, "Resize", "%s", kube.Clip(c.Message))
 		sw.log.Info("resize "+string(is), "component", "resize", "resize", z.Namespace+"/"+z.Name, "reason", c.Reason, "message", c.Message)
 	}
+
 	if c := meta.FindStatusCondition(after.Status.Conditions, v1alpha1.ResizeOperatorConflict); c != nil &&
 		meta.FindStatusCondition(z.Status.Conditions, c.Type) == nil {
 		sw.kube.Events.Eventf(after, nil, corev1.EventTypeWarning, c.Reason, "Resize", "%s", kube.Clip(c.Message))
 	}
+
 	sw.announceSteps(z, after)
 	after.DeepCopyInto(z)
 	return nil
@@ -94,7 +98,8 @@ func progress(targets []v1alpha1.ResizeTargetStatus) string {
 // measure refreshes the progress percentages and the current target's measurements. It does nothing
 // unless the status has changed or metricsInterval has passed.
 func (sw *statusWriter) measure(before, after *v1alpha1.InstanceResize) {
-	now, st := sw.now(), &after.Status
+	now := sw.now()
+	st := &after.Status
 	due := !equality.Semantic.DeepEqual(before.Status, *st)
 	for i := range st.Targets {
 		x := &st.Targets[i]
@@ -135,6 +140,7 @@ func percentOf(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, now t
 	if z.Spec.NUMA != nil {
 		return x.Percent // the agent reports it
 	}
+
 	want := &z.Spec.Resources
 	var behind, all time.Duration
 	for _, size := range stepsTo(x.From, want, x.MemoryStepPercent) {
@@ -148,6 +154,7 @@ func percentOf(z *v1alpha1.InstanceResize, x *v1alpha1.ResizeTargetStatus, now t
 		if equalSize(size, want) {
 			watch = max(watch, soakFor(z, x))
 		}
+
 		if equalSize(size, x.Asked) {
 			behind = all
 			if x.State == crdtypes.TargetSoaking {
@@ -164,11 +171,13 @@ func (sw *statusWriter) metricsOf(x *v1alpha1.ResizeTargetStatus) *v1alpha1.Resi
 	if !inProgress(x.State) {
 		return nil
 	}
+
 	f := &v1alpha1.ResizeFigures{At: metav1.NewTime(sw.now())}
 	s, err := inventory.Connected(sw.agents.Status(x.Node))
 	if err != nil {
 		return f
 	}
+
 	in := instanceIn(s.Reply, x)
 	if in == nil || in.GetError() != "" {
 		return f
@@ -179,6 +188,7 @@ func (sw *statusWriter) metricsOf(x *v1alpha1.ResizeTargetStatus) *v1alpha1.Resi
 	if n := in.GetResources().GetMemoryLimitBytes(); n > 0 {
 		f.Memory = resource.NewQuantity(n, resource.BinarySI)
 	}
+
 	if n := in.GetResources().GetMemoryInUseBytes(); n > 0 {
 		f.MemoryUsed = resource.NewQuantity(n>>20<<20, resource.BinarySI)
 	}
@@ -197,6 +207,7 @@ func (sw *statusWriter) announceSteps(before, after *v1alpha1.InstanceResize) {
 	for i := range before.Status.Targets {
 		was[before.Status.Targets[i].UID] = before.Status.Targets[i].State
 	}
+
 	for i := range after.Status.Targets {
 		x := &after.Status.Targets[i]
 		if x.State == crdtypes.TargetPending || x.State == crdtypes.TargetRefused || was[x.UID] == x.State {
@@ -207,6 +218,7 @@ func (sw *statusWriter) announceSteps(before, after *v1alpha1.InstanceResize) {
 			x.State == crdtypes.TargetSkipped {
 			kind = corev1.EventTypeWarning
 		}
-		sw.kube.Events.Eventf(after, nil, kind, string(x.State), "Resize", "%s", kube.Clip(fmt.Sprintf("%s, %d %%: %s", x.Pod, x.Percent, x.Message)))
+		sw.kube.Events.Eventf(after, nil, kind, string(x.State), "Resize", "%s",
+			kube.Clip(fmt.Sprintf("%s, %d %%: %s", x.Pod, x.Percent, x.Message)))
 	}
 }

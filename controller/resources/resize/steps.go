@@ -40,12 +40,17 @@ func (r *Reconciler) resizeTarget(ctx context.Context, z *v1alpha1.InstanceResiz
 		}
 		return r.fail(ctx, z, i, no)
 	}
+
 	late := r.now().Sub(x.StartedAt.Time) > max(timeout(z), startTimeout(z, x))
-	done, detail, final := false, x.Message, ""
-	to, bring := due(x, &z.Spec.Resources), r.actuator.apply
+	done := false
+	detail := x.Message
+	final := ""
+	to := due(x, &z.Spec.Resources)
+	bring := r.actuator.apply
 	if x.MemoryStepPercent == 0 && !equalSize(to, nextSize(x.From, &z.Spec.Resources, 0)) {
 		bring = r.actuator.applyLimits // the first step has already changed the memory
 	}
+
 	// After the timeout, do not request a size that would be rolled back immediately.
 	there, _ := r.observer.readBack(x, to)
 	requested := there || equalSize(to, x.Asked)
@@ -57,6 +62,7 @@ func (r *Reconciler) resizeTarget(ctx context.Context, z *v1alpha1.InstanceResiz
 	if why := r.observer.shrinksSurvivor(ctx, z, x); why != "" && !requested {
 		return r.startRollback(ctx, z, after, i, reasonMemberFailed, why)
 	}
+
 	blocker, err := r.stepBlocker(ctx, z, x)
 	if err != nil {
 		return 0, err
@@ -69,6 +75,7 @@ func (r *Reconciler) resizeTarget(ctx context.Context, z *v1alpha1.InstanceResiz
 			return 0, err
 		}
 	}
+
 	if done {
 		x.Exits = kube.Exits(kube.ContainerStatus(pod, x.Container))
 		if restarted(x, pod) != "" || r.observer.withoutServer(z, x, pod) {
@@ -77,18 +84,25 @@ func (r *Reconciler) resizeTarget(ctx context.Context, z *v1alpha1.InstanceResiz
 	} else if final == "" && r.deferredTooLong(ctx, z, x, pod) {
 		final = corev1.PodReasonDeferred
 	}
+
 	switch {
 	case done && (soakPlan(z, x).Monitored() || observesOwner(after, x)):
-		x.State, x.StartedAt, x.Message = crdtypes.TargetSoaking, kube.MicroTime(r.now()), kube.Clip(detail)
+		x.State = crdtypes.TargetSoaking
+		x.StartedAt = kube.MicroTime(r.now())
+		x.Message = kube.Clip(detail)
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, soakMessage(z, x))
 	case done:
-		x.State, x.FinishedAt, x.Message = crdtypes.TargetVerified, kube.MicroTime(r.now()), kube.Clip(detail)
+		x.State = crdtypes.TargetVerified
+		x.FinishedAt = kube.MicroTime(r.now())
+		x.Message = kube.Clip(detail)
 		after.Status.Progress = progress(after.Status.Targets)
 	case (final != "" || late) && r.observer.failedByItself(ctx, z, x):
 		return r.skip(ctx, z, i, detail)
 	case final != "" || late:
 		reason := cmp.Or(final, "Timeout")
-		x.State, x.StartedAt, x.Message = crdtypes.TargetRollingBack, kube.MicroTime(r.now()), kube.Clip(detail)
+		x.State = crdtypes.TargetRollingBack
+		x.StartedAt = kube.MicroTime(r.now())
+		x.Message = kube.Clip(detail)
 		message := fmt.Sprintf("%q was not resized: %s", x.Pod, detail)
 		if final == "" {
 			message = fmt.Sprintf("%q was not resized within %v: %s", x.Pod, timeout(z), detail)
@@ -114,12 +128,14 @@ func (r *Reconciler) soakTarget(ctx context.Context, z *v1alpha1.InstanceResize,
 	if no != nil {
 		return r.fail(ctx, z, i, no)
 	}
+
 	if x.ObservedOwner != "" && pod.DeletionTimestamp != nil {
 		return r.fail(ctx, z, i, kube.Reject(reasonReplaced, "pod %q is being deleted, possibly by its %s", x.Pod, x.ObservedOwner))
 	}
 	if was != nil && !equalSize(was, x.Asked) {
 		return r.stepStarted(ctx, z, after, i, requestedFromKubelet)
 	}
+
 	next := nextSize(x.Asked, &z.Spec.Resources, x.MemoryStepPercent)
 	now := r.now()
 	o := &guard.Observation{
@@ -127,11 +143,13 @@ func (r *Reconciler) soakTarget(ctx context.Context, z *v1alpha1.InstanceResize,
 	}
 	if o.Plan.Monitored() {
 		m := r.inventory.History(ctx, x.Node, z.Namespace+"/"+x.Pod+"/"+x.Container, o.From(now).Add(-guard.Baseline), now)
-		o.Steps, o.Plan.NoUpstream = m.Steps, r.observer.hasNoUpstream(ctx, z, x)
+		o.Steps = m.Steps
+		o.Plan.NoUpstream = r.observer.hasNoUpstream(ctx, z, x)
 		if !m.Begin.After(now) { // a node's clock that is ahead must not suspend the timeout
 			o.HistoryStart = m.Begin
 		}
 	}
+
 	d, err := guard.Decide(o, now)
 	switch {
 	case err != nil:
@@ -144,21 +162,27 @@ func (r *Reconciler) soakTarget(ctx context.Context, z *v1alpha1.InstanceResize,
 			}
 			break
 		}
-		return r.startRollback(ctx, z, after, i, lifecycle.ReasonNotSteady, fmt.Sprintf("%q violated a guard at %s: %s", x.Pod, sizeText(x.Asked), d.Violation))
+		return r.startRollback(ctx, z, after, i, lifecycle.ReasonNotSteady,
+			fmt.Sprintf("%q violated a guard at %s: %s", x.Pod, sizeText(x.Asked), d.Violation))
 	case d.Action == guard.RollBack, d.Action == guard.Wait && d.Gap > max(d.Duration, guard.MaxSilence)+timeout(z):
-		return r.startRollback(ctx, z, after, i, "NotMeasured", fmt.Sprintf("no measurements of %q at %s were received for %v", x.Pod, sizeText(x.Asked), d.Gap.Round(time.Second)))
+		return r.startRollback(ctx, z, after, i, "NotMeasured",
+			fmt.Sprintf("no measurements of %q at %s were received for %v", x.Pod, sizeText(x.Asked), d.Gap.Round(time.Second)))
 	case d.Action == guard.Wait:
 		return min(soakInterval, max(stepInterval, d.Duration-now.Sub(o.Since))), r.status.update(ctx, z, after)
 	case d.Action == guard.NextStep:
 		return r.stepDown(ctx, z, after, i, pod, next)
 	}
-	x.State, x.FinishedAt = crdtypes.TargetVerified, kube.MicroTime(now)
+
+	x.State = crdtypes.TargetVerified
+	x.FinishedAt = kube.MicroTime(now)
 	after.Status.Progress = progress(after.Status.Targets)
 	return r.advance(ctx, z, after)
 }
 
 // stepDown requests the next step of a reduction.
-func (r *Reconciler) stepDown(ctx context.Context, z, after *v1alpha1.InstanceResize, i int, pod *corev1.Pod, next *v1alpha1.ResizeResources) (time.Duration, error) {
+func (r *Reconciler) stepDown(
+	ctx context.Context, z, after *v1alpha1.InstanceResize, i int, pod *corev1.Pod, next *v1alpha1.ResizeResources,
+) (time.Duration, error) {
 	x := &after.Status.Targets[i]
 	if why := r.observer.shrinksSurvivor(ctx, z, x); why != "" {
 		return r.startRollback(ctx, z, after, i, reasonMemberFailed, why)
@@ -170,10 +194,12 @@ func (r *Reconciler) stepDown(ctx context.Context, z, after *v1alpha1.InstanceRe
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonWaits, blocker)
 		return soakInterval, r.status.update(ctx, z, after)
 	}
+
 	bring := r.actuator.applyLimits
 	if shrinks(x.Asked, next) {
 		bring = r.actuator.apply
 	}
+
 	done, detail, final, err := bring(ctx, z, x, pod, x.Asked, next)
 	switch {
 	case err != nil:
@@ -181,7 +207,8 @@ func (r *Reconciler) stepDown(ctx context.Context, z, after *v1alpha1.InstanceRe
 	case final != "":
 		return r.startRollback(ctx, z, after, i, final, fmt.Sprintf("%q was not resized to %s: %s", x.Pod, sizeText(next), detail))
 	case done:
-		x.StartedAt, x.Message = kube.MicroTime(r.now()), kube.Clip(detail)
+		x.StartedAt = kube.MicroTime(r.now())
+		x.Message = kube.Clip(detail)
 		setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, soakMessage(z, x))
 		return stepInterval, r.status.update(ctx, z, after)
 	case !equalSize(x.Asked, next):
@@ -209,18 +236,26 @@ func (r *Reconciler) promoted(ctx context.Context, z *v1alpha1.InstanceResize, x
 // stepStarted records that the next step was requested.
 func (r *Reconciler) stepStarted(ctx context.Context, z, after *v1alpha1.InstanceResize, i int, detail string) (time.Duration, error) {
 	x := &after.Status.Targets[i]
-	x.State, x.StartedAt, x.Message = crdtypes.TargetResizing, kube.MicroTime(r.now()), kube.Clip(sizeText(x.Asked)+": "+detail)
-	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning, fmt.Sprintf("%q is being resized to %s, an intermediate step toward %s", x.Pod, sizeText(x.Asked), sizeText(&z.Spec.Resources)))
+	x.State = crdtypes.TargetResizing
+	x.StartedAt = kube.MicroTime(r.now())
+	x.Message = kube.Clip(sizeText(x.Asked) + ": " + detail)
+	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reasonRunning,
+		fmt.Sprintf("%q is being resized to %s, an intermediate step toward %s", x.Pod, sizeText(x.Asked), sizeText(&z.Spec.Resources)))
 	return stepInterval, r.status.update(ctx, z, after)
 }
 
 // startRollback starts the rollback of the i-th target. Completed targets are rolled back afterward.
-func (r *Reconciler) startRollback(ctx context.Context, z, after *v1alpha1.InstanceResize, i int, reason, message string) (time.Duration, error) {
+func (r *Reconciler) startRollback(
+	ctx context.Context, z, after *v1alpha1.InstanceResize, i int, reason, message string,
+) (time.Duration, error) {
 	if r.observer.failedByItself(ctx, z, &z.Status.Targets[i]) {
 		return r.skip(ctx, z, i, message)
 	}
 	x := &after.Status.Targets[i]
-	x.State, x.StartedAt, x.FinishedAt, x.Message = crdtypes.TargetRollingBack, kube.MicroTime(r.now()), nil, kube.Clip(message)
+	x.State = crdtypes.TargetRollingBack
+	x.StartedAt = kube.MicroTime(r.now())
+	x.FinishedAt = nil
+	x.Message = kube.Clip(message)
 	setCondition(after, v1alpha1.ResizeComplete, metav1.ConditionFalse, reason, kube.Clip(message)+rollbackSuffix)
 	return r.advance(ctx, z, after)
 }
@@ -229,7 +264,9 @@ func (r *Reconciler) startRollback(ctx context.Context, z, after *v1alpha1.Insta
 func (r *Reconciler) interruptTarget(ctx context.Context, z *v1alpha1.InstanceResize, i int) (time.Duration, error) {
 	after := z.DeepCopy()
 	x := &after.Status.Targets[i]
-	x.State, x.StartedAt, x.Message = crdtypes.TargetRollingBack, kube.MicroTime(r.now()), "another instance did not tolerate its new size"
+	x.State = crdtypes.TargetRollingBack
+	x.StartedAt = kube.MicroTime(r.now())
+	x.Message = "another instance did not tolerate its new size"
 	if err := r.status.update(ctx, z, after); err != nil {
 		return 0, err
 	}
@@ -247,6 +284,7 @@ func (r *Reconciler) rollBackTarget(ctx context.Context, z *v1alpha1.InstanceRes
 	if no != nil {
 		return r.fail(ctx, z, i, no)
 	}
+
 	done, detail, final, err := r.actuator.apply(ctx, z, x, pod, &z.Spec.Resources, x.From)
 	if err == nil && done {
 		done, detail, err = r.actuator.restoreRequests(ctx, z, x, pod, detail)
@@ -261,26 +299,32 @@ func (r *Reconciler) rollBackTarget(ctx context.Context, z *v1alpha1.InstanceRes
 	if final == corev1.PodReasonInfeasible && lacksObservedGeneration(pod) || r.observer.containerReplaced(x, pod) {
 		final = ""
 	}
+
 	if detail == requestedFromKubelet {
 		x.StartedAt = kube.MicroTime(r.now()) // the timeout counts from the request, which may have been delayed
 	}
+
 	// A lost pod gets its spec back, for when its node returns.
 	late := r.now().Sub(x.StartedAt.Time) > timeout(z) || detail != requestedFromKubelet && r.observer.isDead(ctx, z, x)
 	switch {
 	case done:
-		x.State, x.FinishedAt, x.Message = crdtypes.TargetRolledBack, kube.MicroTime(r.now()), kube.Clip("rolled back: "+detail)
+		x.State = crdtypes.TargetRolledBack
+		x.FinishedAt = kube.MicroTime(r.now())
+		x.Message = kube.Clip("rolled back: " + detail)
 		x.Exits = kube.Exits(kube.ContainerStatus(pod, x.Container))
 	case final != "" || late:
 		note, err := r.abandonRequest(ctx, x, pod)
 		if err != nil {
 			return 0, err
 		}
-		x.State, x.FinishedAt = crdtypes.TargetFailed, kube.MicroTime(r.now())
+		x.State = crdtypes.TargetFailed
+		x.FinishedAt = kube.MicroTime(r.now())
 		x.Message = kube.Clip("failed to roll back to " + sizeText(x.From) + ": " + detail + note)
 	default:
 		x.Message = kube.Clip("rolling back: " + detail)
 		return stepInterval, r.status.update(ctx, z, after)
 	}
+
 	after.Status.Progress = progress(after.Status.Targets)
 	return r.advance(ctx, z, after)
 }

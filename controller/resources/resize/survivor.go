@@ -69,6 +69,7 @@ func (ob *observer) keepsGrowth(ctx context.Context, z *v1alpha1.InstanceResize,
 		state.Engine(p.Spec.Engine).Sizing().MemoryDelay > 0 {
 		return "not rolled back, because the server could be OOM-killed: lower its memory with another resize"
 	}
+
 	// Readiness alone can flap, which is no reason to leave the members with different sizes.
 	lost := func(m inventory.Member) bool { return m.State.Lost || m.Unconfirmed() }
 	if pod := ob.failedCopy(ctx, z, x, lost); pod != "" {
@@ -81,6 +82,8 @@ func (ob *observer) keepsGrowth(ctx context.Context, z *v1alpha1.InstanceResize,
 func (r *Reconciler) leaveGrown(ctx context.Context, z *v1alpha1.InstanceResize, i int, why string) (time.Duration, error) {
 	after := z.DeepCopy()
 	x := &after.Status.Targets[i]
-	x.State, x.FinishedAt, x.Message = crdtypes.TargetFailed, kube.MicroTime(r.now()), why
+	x.State = crdtypes.TargetFailed
+	x.FinishedAt = kube.MicroTime(r.now())
+	x.Message = why
 	return r.advance(ctx, z, after)
 }

@@ -73,6 +73,7 @@ func listVPAs(ctx context.Context, reader client.Reader, namespace string) (*vpa
 	if client.IgnoreNotFound(err) != nil && !meta.IsNoMatchError(err) {
 		return nil, fmt.Errorf("list VerticalPodAutoscalers: %w", err)
 	}
+
 	list := &vpaList{reader: reader}
 	text, err := raw.MarshalJSON()
 	if err == nil {
@@ -81,6 +82,7 @@ func listVPAs(ctx context.Context, reader client.Reader, namespace string) (*vpa
 	if err != nil {
 		return nil, fmt.Errorf("decode VerticalPodAutoscalers: %w", err)
 	}
+
 	list.Items = slices.DeleteFunc(list.Items, func(v vpa) bool {
 		// A VPA sets this condition unless its target is the topmost owner that can be scaled.
 		return v.Spec.UpdatePolicy.UpdateMode == "Off" || meta.IsStatusConditionTrue(v.Status.Conditions, "ConfigUnsupported")
@@ -100,20 +102,25 @@ func (l *vpaList) check(
 	if err != nil {
 		return kube.RejectTransient("NotChecked", "could not check whether a VPA controls pod %q: %s", pod.Name, err)
 	}
+
 	i := slices.IndexFunc(l.Items, func(v vpa) bool { return v.targets(pod, owners) })
 	if i < 0 {
 		return nil
 	}
-	v, want := &l.Items[i], &z.Spec.Resources
+
+	v := &l.Items[i]
+	want := &z.Spec.Resources
 	policy := v.policyFor(x.Container)
 	// The mode Initial sizes only new pods, so it competes only with a stored size.
 	if policy.Mode == "Off" || v.Spec.UpdatePolicy.UpdateMode == "Initial" && !unattended(z) {
 		return nil
 	}
+
 	changes := resourceList(want)
 	if policy.ControlledValues == "RequestsOnly" && x.Method == methodKubelet {
 		changes = requestsFor(kube.Container(pod, x.Container), x, want)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(changes)) {
 		if policy.ControlledResources == nil || slices.Contains(policy.ControlledResources, name) {
 			return kube.Reject("ManagedByVPA", "VerticalPodAutoscaler %q controls the %s of container %q in pod %q: exclude "+
@@ -132,11 +139,13 @@ func (l *vpaList) ownersOf(ctx context.Context, pod *corev1.Pod) ([]workload, er
 	if name, ok := strings.CutSuffix(ref.Name, "-"+pod.Labels["pod-template-hash"]); ok && ref.Kind == "ReplicaSet" {
 		return []workload{{ref.APIVersion, "Deployment", name}}, nil
 	}
+
 	owners := []workload{{ref.APIVersion, ref.Kind, ref.Name}}
 	customTarget := slices.ContainsFunc(l.Items, func(v vpa) bool { return v.Spec.TargetRef.custom() })
 	if !customTarget || ref.APIVersion != "apps/v1" || ref.Kind != "StatefulSet" {
 		return owners, nil
 	}
+
 	var set unstructured.Unstructured
 	set.SetAPIVersion(ref.APIVersion)
 	set.SetKind(ref.Kind)

@@ -75,6 +75,7 @@ func fromStatus(s *agentpb.StatusReply) *nodeTopology {
 	if len(nodes) == 0 {
 		return nil
 	}
+
 	cpu, memory := committed(s)
 	t := &nodeTopology{
 		// Without these two attributes, the scheduler's filter accepts every pod. They match the agents'
@@ -86,27 +87,33 @@ func fromStatus(s *agentpb.StatusReply) *nodeTopology {
 		if err != nil {
 			return nil
 		}
+
 		reserved, err := inventory.ParseCPUSet(n.GetReserved())
 		if err != nil {
 			return nil
 		}
+
 		z := topologyZone{Name: zoneName(n), Type: "Node"}
 		for to, cost := range n.GetDistances() {
 			if to < len(nodes) {
 				z.Costs = append(z.Costs, topologyCost{zoneName(nodes[to]), int64(cost)})
 			}
 		}
+
 		millicores := int64(cpus.Size()) * 1000
 		memory[i] = max(memory[i], n.GetTotalBytes()-n.GetRoomBytes())
 		memory[i] = roundMemory(memory[i], n.GetTotalBytes())
 		z.Resources = []topologyResource{
-			zoneResource("cpu", millicores, cpu[i]+1000*int64(reserved.Size()), func(n int64) resource.Quantity { return *resource.NewMilliQuantity(n, resource.DecimalSI) }),
+			zoneResource("cpu", millicores, cpu[i]+1000*int64(reserved.Size()), func(n int64) resource.Quantity {
+				return *resource.NewMilliQuantity(n, resource.DecimalSI)
+			}),
 			zoneResource("memory", n.GetTotalBytes(), memory[i], inBytes),
 		}
 		// A pod that requests huge pages fits only a zone that lists them.
 		for _, p := range n.GetHugePages() {
 			size := inBytes(p.GetPageBytes())
-			z.Resources = append(z.Resources, zoneResource(corev1.ResourceHugePagesPrefix+size.String(), p.GetTotalBytes(), p.GetTotalBytes()-p.GetFreeBytes(), inBytes))
+			z.Resources = append(z.Resources,
+				zoneResource(corev1.ResourceHugePagesPrefix+size.String(), p.GetTotalBytes(), p.GetTotalBytes()-p.GetFreeBytes(), inBytes))
 		}
 		t.Zones = append(t.Zones, z)
 	}
@@ -131,13 +138,15 @@ func zoneResource(name string, all, taken int64, quantity func(int64) resource.Q
 // committed returns the millicores and bytes that are committed to instances on each NUMA node.
 func committed(s *agentpb.StatusReply) (cpu, memory []int64) {
 	nodes := s.GetNodes()
-	cpu, memory = make([]int64, len(nodes)), make([]int64, len(nodes))
+	cpu = make([]int64, len(nodes))
+	memory = make([]int64, len(nodes))
 	for _, in := range inventory.ManagedInstances(s) {
 		r := in.GetResources()
 		bytes := r.GetMemoryLimitBytes()
 		if bytes == 0 {
 			bytes = r.GetMemoryInUseBytes()
 		}
+
 		may, err := inventory.ParseCPUSet(r.GetMemoryNodes())
 		var on []int
 		for i, n := range nodes {
@@ -145,6 +154,7 @@ func committed(s *agentpb.StatusReply) (cpu, memory []int64) {
 				on = append(on, i)
 			}
 		}
+
 		for _, i := range on {
 			cpu[i] += r.GetCpuMillicores() / int64(len(on))
 			memory[i] += bytes / int64(len(on))
@@ -158,10 +168,12 @@ func committed(s *agentpb.StatusReply) (cpu, memory []int64) {
 func (t *nodeTopology) alike(o *nodeTopology, share float64) bool {
 	sameResource := func(a, b topologyResource) bool {
 		moved := math.Abs(a.Available.AsApproximateFloat64() - b.Available.AsApproximateFloat64())
-		return a.Name == b.Name && a.Capacity.Equal(b.Capacity) && a.Allocatable.Equal(b.Allocatable) && moved <= share*a.Capacity.AsApproximateFloat64()
+		return a.Name == b.Name && a.Capacity.Equal(b.Capacity) && a.Allocatable.Equal(b.Allocatable) &&
+			moved <= share*a.Capacity.AsApproximateFloat64()
 	}
 	return slices.Equal(t.Attributes, o.Attributes) && slices.EqualFunc(t.Zones, o.Zones, func(a, b topologyZone) bool {
-		return a.Name == b.Name && a.Type == b.Type && slices.Equal(a.Costs, b.Costs) && slices.EqualFunc(a.Resources, b.Resources, sameResource)
+		return a.Name == b.Name && a.Type == b.Type && slices.Equal(a.Costs, b.Costs) &&
+			slices.EqualFunc(a.Resources, b.Resources, sameResource)
 	})
 }
 
@@ -175,6 +187,7 @@ func (t *nodeTopology) object(node string) (*unstructured.Unstructured, error) {
 		}
 		o.Object = content
 	}
+
 	o.SetGroupVersionKind(topologyKind())
 	o.SetName(node)
 	o.SetLabels(map[string]string{partOf: mooring})

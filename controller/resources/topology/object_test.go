@@ -29,7 +29,8 @@ func listOf(item props) props {
 // published are the fields that the definition of NodeResourceTopology in v1alpha2 has, by the CRD
 // that scheduler-plugins installs (manifests/noderesourcetopology/crd.yaml).
 func published() *props {
-	text, number := props{Type: "string"}, props{Type: "integer", Format: "int64"}
+	text := props{Type: "string"}
+	number := props{Type: "integer", Format: "int64"}
 	quantity := props{XIntOrString: true, Pattern: `^[0-9]+(\.[0-9]+)?([KMGTPE]i|[numkMGTPE])?$`} // of those that are not negative
 	attributes := listOf(record([]string{"name", "value"}, map[string]props{"name": text, "value": text}))
 	p := record([]string{"zones"}, map[string]props{
@@ -51,8 +52,18 @@ func TestTopologiesMatchTheirSchema(t *testing.T) {
 	judge, _, err := validation.NewSchemaValidator(published())
 	require.NoError(t, err)
 	for name, nodes := range map[string][]*agentpb.NumaNode{
-		"two nodes":        {{Id: 0, Cpus: "0-3", TotalBytes: 8<<30 + 1, Distances: []int32{10, 21}, HugePages: []*agentpb.HugePages{{PageBytes: 2 << 20, TotalBytes: 1 << 30}}}, {Id: 1, Cpus: "4-7", TotalBytes: 8 << 30, Distances: []int32{21, 10}}},
-		"memory alone":     {{Id: 0, Cpus: "0-3", TotalBytes: 8 << 30, Distances: []int32{10, 31}}, {Id: 2, TotalBytes: 1 << 40, Distances: []int32{31, 10}}},
+		"two nodes": {
+			{
+				Id:         0,
+				Cpus:       "0-3",
+				TotalBytes: 8<<30 + 1,
+				Distances:  []int32{10, 21},
+				HugePages:  []*agentpb.HugePages{{PageBytes: 2 << 20, TotalBytes: 1 << 30}},
+			}, {Id: 1, Cpus: "4-7", TotalBytes: 8 << 30, Distances: []int32{21, 10}},
+		},
+		"memory alone": {
+			{Id: 0, Cpus: "0-3", TotalBytes: 8 << 30, Distances: []int32{10, 31}}, {Id: 2, TotalBytes: 1 << 40, Distances: []int32{31, 10}},
+		},
 		"without distance": {{Cpus: "0", TotalBytes: 1000}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -78,7 +89,9 @@ func TestZoneWriterOwnsTheTopology(t *testing.T) {
 	}
 	o := &unstructured.Unstructured{Object: map[string]any{}}
 	o.SetLabels(map[string]string{partOf: mooring})
-	o.SetManagedFields([]metav1.ManagedFieldsEntry{entry(writer, `{"f:zones":{}}`), entry("kubectl", `{"f:metadata":{"f:annotations":{}}}`), {Manager: "none"}})
+	o.SetManagedFields([]metav1.ManagedFieldsEntry{
+		entry(writer, `{"f:zones":{}}`), entry("kubectl", `{"f:metadata":{"f:annotations":{}}}`), {Manager: "none"},
+	})
 	require.True(t, isOurs(o))
 	o.SetManagedFields([]metav1.ManagedFieldsEntry{entry("nfd-master", `{"f:attributes":{},"f:zones":{}}`)})
 	require.False(t, isOurs(o))

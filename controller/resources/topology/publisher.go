@@ -78,7 +78,8 @@ func NewPublisher(
 
 // ResetTerm forgets the known objects, which another leader may change, and clears the metric.
 func (pub *Publisher) ResetTerm() {
-	pub.listed, pub.known = time.Time{}, nil
+	pub.listed = time.Time{}
+	pub.known = nil
 	pub.states.Reset()
 }
 
@@ -115,12 +116,14 @@ func (pub *Publisher) Reconcile(ctx context.Context, _ types.NamespacedName) (ti
 			return 0, err
 		}
 	}
+
 	states := map[string]int{}
 	if pub.missing {
 		states["not_served"] = len(nodes)
 		pub.countTopologies(states)
 		return retryInterval, nil
 	}
+
 	due := pub.dueTopologies(nodes)
 	var failed []error
 	for _, w := range due[:min(len(due), maxWrites)] {
@@ -128,6 +131,7 @@ func (pub *Publisher) Reconcile(ctx context.Context, _ types.NamespacedName) (ti
 			failed = append(failed, err)
 		}
 	}
+
 	for _, node := range nodes {
 		switch k := pub.known[node]; {
 		case k == nil:
@@ -138,6 +142,7 @@ func (pub *Publisher) Reconcile(ctx context.Context, _ types.NamespacedName) (ti
 			states["foreign"]++
 		}
 	}
+
 	pub.countTopologies(states)
 	if len(failed) > 0 && ctx.Err() == nil {
 		// Returning the error would repeat the reconciliation and all its writes immediately.
@@ -162,7 +167,8 @@ func (pub *Publisher) listTopologies(ctx context.Context) error {
 				pub.log.Warn("NodeResourceTopologies are not published: install their CRD from scheduler-plugins, or remove --node-topologies",
 					"component", "topology", "err", err)
 			}
-			pub.missing, pub.known = true, nil
+			pub.missing = true
+			pub.known = nil
 			return nil
 		}
 		if err != nil {
@@ -178,7 +184,9 @@ func (pub *Publisher) listTopologies(ctx context.Context) error {
 			break
 		}
 	}
-	pub.missing, pub.known, pub.listed = false, found, now
+	pub.missing = false
+	pub.known = found
+	pub.listed = now
 	return nil
 }
 
@@ -188,8 +196,10 @@ func (pub *Publisher) seen(o *unstructured.Unstructured, now time.Time) *knownTo
 		return k
 	}
 	if old := pub.known[o.GetName()]; old != nil && old.ours {
-		k.written, k.heard = old.written, old.heard
+		k.written = old.written
+		k.heard = old.heard
 	}
+
 	k.content = &nodeTopology{}
 	if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, k.content) != nil {
 		k.content = &nodeTopology{} // forces a rewrite
@@ -206,7 +216,9 @@ func (pub *Publisher) dueTopologies(nodes []string) []topologyWrite {
 		if err != nil {
 			continue // its object expires below
 		}
-		is, old := fromStatus(s.Reply), pub.known[node]
+
+		is := fromStatus(s.Reply)
+		old := pub.known[node]
 		if is == nil || old != nil && !old.ours {
 			continue
 		}
@@ -217,11 +229,13 @@ func (pub *Publisher) dueTopologies(nodes []string) []topologyWrite {
 			due = append(due, topologyWrite{node, is, old})
 		}
 	}
+
 	for node, k := range pub.known {
 		if k.ours && now.Sub(k.heard) >= maxSilence {
 			due = append(due, topologyWrite{node: node, old: k})
 		}
 	}
+
 	slices.SortFunc(due, func(a, b topologyWrite) int {
 		return cmp.Or(a.old.since().Compare(b.old.since()), cmp.Compare(a.node, b.node))
 	})

@@ -29,6 +29,7 @@ func (ch *Checker) checkBudget(p *Claim, others []v1alpha1.ChaosExperiment) *kub
 	if p.countsByOperator() {
 		groupings = append(groupings, func(m inventory.Member) string { return m.OperatorCluster })
 	}
+
 	for i, clusterOf := range groupings {
 		checked := map[string]bool{"": i > 0} // pods of unknown operators do not form a cluster
 		for _, target := range p.Selected {
@@ -36,6 +37,7 @@ func (ch *Checker) checkBudget(p *Claim, others []v1alpha1.ChaosExperiment) *kub
 			if checked[name] {
 				continue
 			}
+
 			checked[name] = true
 			var cluster []inventory.Member
 			var missing []string
@@ -50,6 +52,7 @@ func (ch *Checker) checkBudget(p *Claim, others []v1alpha1.ChaosExperiment) *kub
 					missing = append(missing, p.missing(m.Cluster, others)...)
 				}
 			}
+
 			if no := p.checkCluster(name, cluster, faulted, missing, i > 0); no != nil {
 				return no
 			}
@@ -85,10 +88,12 @@ func (p *Claim) checkCluster(
 		}
 		rules = append(rules, majorityRules(p.Policy, cluster)...)
 	}
+
 	var all []*kube.Rejection
 	for _, rule := range rules {
 		all = append(all, p.checkRule(rule, name, cluster, faulted, missing))
 	}
+
 	all = append(all, p.checkVoters(name, cluster, faulted, missing))
 	// Prefer a rejection that waiting cannot resolve.
 	if i := slices.IndexFunc(all, func(no *kube.Rejection) bool { return no != nil && !no.Busy }); i >= 0 {
@@ -99,12 +104,17 @@ func (p *Claim) checkCluster(
 
 // checkRule checks a database cluster against one rule. A deleted pod's labels are unknown, so it counts
 // as a separate lost failure domain.
-func (p *Claim) checkRule(rule quorumRule, name string, cluster []inventory.Member, faulted map[types.UID]bool, missing []string) *kube.Rejection {
+func (p *Claim) checkRule(
+	rule quorumRule, name string, cluster []inventory.Member, faulted map[types.UID]bool, missing []string,
+) *kube.Rejection {
 	chosen := map[types.UID]bool{}
 	for _, m := range p.Selected {
 		chosen[m.Pod.UID] = true
 	}
-	domains, targeted, lost := map[string]bool{}, map[string]bool{}, map[string]bool{}
+
+	domains := map[string]bool{}
+	targeted := map[string]bool{}
+	lost := map[string]bool{}
 	var targets, notReady, silent, broken, detached, gone []string
 	unknown := false
 	for _, m := range cluster {
@@ -112,6 +122,7 @@ func (p *Claim) checkRule(rule quorumRule, name string, cluster []inventory.Memb
 		if domain == "" {
 			continue
 		}
+
 		domains[domain] = true
 		lose := func(list *[]string, text string) {
 			*list = append(*list, text)
@@ -139,12 +150,16 @@ func (p *Claim) checkRule(rule quorumRule, name string, cluster []inventory.Memb
 			lose(&detached, m.WhyNoCopy())
 		}
 	}
-	n, sum := len(domains)+len(missing), len(lost)+len(missing)
+
+	n := len(domains) + len(missing)
+	sum := len(lost) + len(missing)
 	limit := rule.limit(n)
 	if len(targets) == 0 || sum <= limit {
 		return nil
 	}
-	no := kube.Reject(reasonTooManyAffected, "cluster %q has %d %s and at most %d may be affected at a time (%s), but this experiment would make it %d: %s",
+
+	no := kube.Reject(reasonTooManyAffected,
+		"cluster %q has %d %s and at most %d may be affected at a time (%s), but this experiment would make it %d: %s",
 		name, n, rule.unit, limit, rule.why, sum, loss(targets, append(broken, missing...), notReady, silent, detached, gone))
 	no.Busy = len(targeted) <= limit  // waiting can help, because the other lost members may recover
 	no.Transient = no.Busy && unknown // an agent that has restarted needs a few seconds to log in again
@@ -156,14 +171,17 @@ func (p *Claim) missing(cluster string, others []v1alpha1.ChaosExperiment) (name
 	taken := map[string]bool{}
 	for i := range others {
 		for _, t := range others[i].Status.Targets {
-			taken[t.UID], taken[t.Replacement] = true, true
+			taken[t.UID] = true
+			taken[t.Replacement] = true
 		}
 	}
+
 	for i := range others {
 		o := &others[i]
 		if o.Spec.Fault.PodKill == nil || o.Spec.Target.Policy != p.Policy.Name {
 			continue
 		}
+
 		for _, t := range o.Status.Targets {
 			there := slices.ContainsFunc(p.Members, func(m inventory.Member) bool {
 				return string(m.Pod.UID) == t.UID || m.Copy == v1alpha1.CopyMissing && m.Pod.Name == t.Pod
@@ -171,6 +189,7 @@ func (p *Claim) missing(cluster string, others []v1alpha1.ChaosExperiment) (name
 			if t.Cluster != cluster || lifecycle.TargetEnded(&t) || there {
 				continue
 			}
+
 			heirs := slices.DeleteFunc(slices.Clone(p.Members), func(m inventory.Member) bool {
 				return taken[string(m.Pod.UID)] || m.Pod.CreationTimestamp.Before(&o.CreationTimestamp)
 			})
@@ -189,7 +208,8 @@ func loss(targets, broken, notReady, silent, detached, gone []string) string {
 	for _, p := range []struct {
 		what string
 		pods []string
-	}{{"targets", targets}, {"affected by another fault or recently killed by one", broken}, {"not ready", notReady}, {"not responding", silent},
+	}{{"targets", targets}, {"affected by another fault or recently killed by one", broken}, {"not ready", notReady},
+		{"not responding", silent},
 		{"not synchronized with the cluster", detached}, {"missing", gone}} {
 		if len(p.pods) > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s (%s)", len(p.pods), p.what, strings.Join(kube.ClipList(p.pods, 8), ", ")))
@@ -244,6 +264,7 @@ func (p *Claim) countRules(cluster []inventory.Member, n int) ([]quorumRule, err
 	if p.engine().Gateway() {
 		return []quorumRule{{"gateways", "half" + override, eachPod, func(n int) int { return n / 2 }, false}}, nil // they need no majority
 	}
+
 	traits := p.engine().Traits()
 	topology, zoned := layoutOf(p.Policy, cluster)
 	if n == 2 && !zoned && p.noMemberVotes(cluster, topology) {
@@ -252,6 +273,7 @@ func (p *Claim) countRules(cluster []inventory.Member, n int) ([]quorumRule, err
 	if zoned {
 		return []quorumRule{{"zones", "one zone, and less than half" + override, eachZone, oneAtATime, true}}, nil
 	}
+
 	rules := []quorumRule{{"instances", "less than half" + override, eachPod, lessThanHalf, false}}
 	if topology != "" {
 		why := fmt.Sprintf("the default for a %s cluster%s", topology, override)

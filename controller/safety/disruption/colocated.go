@@ -33,15 +33,18 @@ func (ch *Checker) checkNodeAllowed(
 
 // checkUndeclared rejects a node fault that would affect a database in a pod without a policy.
 func (ch *Checker) checkUndeclared(policies []v1alpha1.DatabasePolicy, pod *corev1.Pod) *kube.Rejection {
-	name, node := pod.Namespace+"/"+pod.Name, pod.Spec.NodeName
+	name := pod.Namespace + "/" + pod.Name
+	node := pod.Spec.NodeName
 	if slices.ContainsFunc(policies, func(p v1alpha1.DatabasePolicy) bool { return inventory.Matches(&p, pod) }) {
 		return kube.Reject("Conflict", "pod %q also runs on node %q and matches several policies, so it is unclear "+
 			"whether node faults are allowed: make the policies' selectors distinct", name, node)
 	}
+
 	found, _ := ch.inventory.InstancesIn(pod) // without its agent, the fault is rejected anyway
 	if kube.PodTerminated(pod) || len(found) == 0 && inventory.ImpliedPolicy(pod) == nil {
 		return nil
 	}
+
 	return kube.Reject("NotAllowed", "the database in pod %q also runs on node %q, and no policy allows node faults on it: "+
 		"declare it in a DatabasePolicy with spec.chaos.allow and spec.chaos.allowNode", name, node)
 }

@@ -32,7 +32,9 @@ const (
 )
 
 // CheckClustersLater is CheckClusters for an experiment that does not exist yet and starts at another time.
-func (ch *Checker) CheckClustersLater(ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment, p *Claim) (*kube.Rejection, error) {
+func (ch *Checker) CheckClustersLater(
+	ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment, p *Claim,
+) (*kube.Rejection, error) {
 	p.later = true
 	return ch.CheckClusters(ctx, reader, e, p)
 }
@@ -40,7 +42,9 @@ func (ch *Checker) CheckClustersLater(ctx context.Context, reader client.Reader,
 // CheckClusters rejects a claim while other experiments run in or wait for its database clusters, if a cluster
 // would lose too many members, or if a need of the fault is not met.
 // It reads experiments, and the pods on the node of a node fault, through reader.
-func (ch *Checker) CheckClusters(ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment, p *Claim) (no *kube.Rejection, err error) {
+func (ch *Checker) CheckClusters(
+	ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment, p *Claim,
+) (no *kube.Rejection, err error) {
 	others, err := ch.active.liveExperiments(ctx, reader, e)
 	if err != nil {
 		return nil, err
@@ -99,11 +103,14 @@ func (ch *Checker) checkNode(
 			"use a fault on instances, such as networkPartition or podKill", site, len(chosen)), nil
 	}
 	if len(chosen) != 1 {
-		return nil, kube.Reject(reasonOneNode, "the target selects %d instances, but only one node fault can run at a time: set spec.target.count to 1", len(chosen)), nil
+		return nil, kube.Reject(reasonOneNode,
+			"the target selects %d instances, but only one node fault can run at a time: set spec.target.count to 1", len(chosen)), nil
 	}
 	for i := range others {
 		if o := &others[i]; lifecycle.NodeFault(&o.Spec.Fault) && !own.later {
-			return nil, kube.RejectBusy(reasonOneNode, "experiment %q is already running a node fault, and only one can run at a time: wait until it finishes", o.Namespace+"/"+o.Name), nil
+			return nil, kube.RejectBusy(reasonOneNode,
+				"experiment %q is already running a node fault, and only one can run at a time: wait until it finishes",
+				o.Namespace+"/"+o.Name), nil
 		}
 	}
 	if !lifecycle.Admitted(e) && !own.later {
@@ -112,7 +119,8 @@ func (ch *Checker) checkNode(
 			return nil, nil, err
 		}
 		if i := slices.IndexFunc(waiting, func(o v1alpha1.ChaosExperiment) bool { return waitsForNode(&o) }); i >= 0 {
-			return nil, kube.RejectBusy(reasonOneNode, "experiment %q is also waiting to run a node fault and is ahead in the queue", waiting[i].Namespace+"/"+waiting[i].Name), nil
+			return nil, kube.RejectBusy(reasonOneNode, "experiment %q is also waiting to run a node fault and is ahead in the queue",
+				waiting[i].Namespace+"/"+waiting[i].Name), nil
 		}
 	}
 	node := chosen[0].Pod.Spec.NodeName
@@ -132,7 +140,8 @@ func (ch *Checker) checkNode(
 		if err != nil {
 			return nil, nil, err
 		}
-		policy, no := inventory.PolicyOf(policies, pod), (*kube.Rejection)(nil)
+		policy := inventory.PolicyOf(policies, pod)
+		no := (*kube.Rejection)(nil)
 		if policy == nil {
 			no = ch.checkUndeclared(policies, pod)
 		} else {
@@ -149,7 +158,9 @@ func (ch *Checker) checkNode(
 		if p == nil {
 			p = &Claim{Policy: policy, removes: true, later: own.later}
 
-			p.Members, err = inventory.ListMembers(ctx, reader, policy, func(pod *corev1.Pod) bool { return pod.Status.Phase != corev1.PodSucceeded })
+			p.Members, err = inventory.ListMembers(ctx, reader, policy, func(pod *corev1.Pod) bool {
+				return pod.Status.Phase != corev1.PodSucceeded
+			})
 			if err != nil {
 				return nil, nil, err
 			}
@@ -173,7 +184,8 @@ func (ch *Checker) checkNode(
 		return nil, no, err
 	}
 	for _, p := range all {
-		there, err := ch.active.liveExperiments(ctx, reader, &v1alpha1.ChaosExperiment{ObjectMeta: metav1.ObjectMeta{Namespace: p.Policy.Namespace, UID: e.UID}})
+		there, err := ch.active.liveExperiments(ctx, reader,
+			&v1alpha1.ChaosExperiment{ObjectMeta: metav1.ObjectMeta{Namespace: p.Policy.Namespace, UID: e.UID}})
 		if err != nil {
 			return nil, nil, err
 		}
@@ -196,7 +208,9 @@ func (ch *Checker) checkNode(
 
 // checkUnoccupied rejects a claim if another experiment is running in one of its database clusters or is
 // ahead in the queue.
-func (ch *Checker) checkUnoccupied(ctx context.Context, e *v1alpha1.ChaosExperiment, p *Claim, others []v1alpha1.ChaosExperiment) (*kube.Rejection, error) {
+func (ch *Checker) checkUnoccupied(
+	ctx context.Context, e *v1alpha1.ChaosExperiment, p *Claim, others []v1alpha1.ChaosExperiment,
+) (*kube.Rejection, error) {
 	if p.later {
 		return nil, nil
 	}
@@ -210,7 +224,8 @@ func (ch *Checker) checkUnoccupied(ctx context.Context, e *v1alpha1.ChaosExperim
 		case together(o, e):
 			joins = true
 		default:
-			return kube.RejectBusy(reasonClusterBusy, "experiment %q is in progress in database cluster %q: wait until it finishes", o.Namespace+"/"+o.Name, cluster), nil
+			return kube.RejectBusy(reasonClusterBusy, "experiment %q is in progress in database cluster %q: wait until it finishes",
+				o.Namespace+"/"+o.Name, cluster), nil
 		}
 	}
 	if joins || lifecycle.Admitted(e) {
@@ -225,13 +240,16 @@ func (ch *Checker) checkQueue(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 	if err != nil {
 		return nil, err
 	}
-	nodes, reason := p.Policy.Spec.Chaos.AllowNode, reasonClusterBusy
+	nodes := p.Policy.Spec.Chaos.AllowNode
+	reason := reasonClusterBusy
 	if lifecycle.NodeFault(&e.Spec.Fault) {
 		reason = reasonInLine
 	}
 	own := slices.DeleteFunc(slices.Clone(p.Members), func(m inventory.Member) bool { return kube.PodTerminated(m.Pod) })
 	for i := range all {
-		o, policy, theirs := &all[i], p.Policy, own
+		o := &all[i]
+		policy := p.Policy
+		theirs := own
 		if !p.samePolicy(o) {
 			if !nodes || !waitsForNode(o) {
 				continue
@@ -251,7 +269,8 @@ func (ch *Checker) checkQueue(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 		}
 		for _, m := range chosen {
 			if cluster, there := p.shares(o, m.Cluster, m.Pod.Spec.NodeName); there {
-				return kube.RejectBusy(reason, "experiment %q is also waiting for database cluster %q and is ahead in the queue", o.Namespace+"/"+o.Name, cluster), nil
+				return kube.RejectBusy(reason, "experiment %q is also waiting for database cluster %q and is ahead in the queue",
+					o.Namespace+"/"+o.Name, cluster), nil
 			}
 		}
 	}
@@ -322,7 +341,8 @@ func (p *Claim) shares(o *v1alpha1.ChaosExperiment, cluster, node string) (strin
 // together reports whether two experiments belong to the same workflow. Such experiments run
 // concurrently only if they belong to the same step.
 func together(a, b *v1alpha1.ChaosExperiment) bool {
-	x, y := metav1.GetControllerOf(a), metav1.GetControllerOf(b)
+	x := metav1.GetControllerOf(a)
+	y := metav1.GetControllerOf(b)
 	return x != nil && y != nil && x.Kind == "ChaosWorkflow" && x.Kind == y.Kind && x.UID == y.UID
 }
 

@@ -21,10 +21,12 @@ func (ch *Checker) BusyTargets(ctx context.Context, reader client.Reader, z *v1a
 	if err != nil {
 		return nil, err
 	}
+
 	experiments, err := ch.active.liveExperiments(ctx, reader, &v1alpha1.ChaosExperiment{ObjectMeta: z.ObjectMeta})
 	if err != nil {
 		return nil, err
 	}
+
 	for i := range experiments {
 		e := &experiments[i]
 		for _, t := range e.Status.Targets {

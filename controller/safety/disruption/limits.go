@@ -27,7 +27,9 @@ const (
 )
 
 // CheckLimits is CheckRules plus the limits on the number of experiments, which it counts through reader.
-func (ch *Checker) CheckLimits(ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy) (*kube.Rejection, error) {
+func (ch *Checker) CheckLimits(
+	ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy,
+) (*kube.Rejection, error) {
 	c, no, err := ch.CheckRules(ctx, e, p)
 	if no != nil || err != nil || c.MaxActive == nil && c.MaxPerHour == nil {
 		return no, err
@@ -65,9 +67,13 @@ func (ch *Checker) CheckGroupSize(ctx context.Context, together int) (*kube.Reje
 	case err != nil:
 		return nil, err
 	case c.MaxActive != nil && together > int(*c.MaxActive):
-		return kube.Reject(reasonTooMany, "%d experiments must start together, but spec.chaos.maxActive of MooringConfig allows at most %d in the cluster", together, *c.MaxActive), nil
+		return kube.Reject(reasonTooMany,
+			"%d experiments must start together, but spec.chaos.maxActive of MooringConfig allows at most %d in the cluster", together,
+			*c.MaxActive), nil
 	case c.MaxPerHour != nil && together > int(*c.MaxPerHour):
-		return kube.Reject(reasonTooFast, "%d experiments must start together, but spec.chaos.maxPerHour of MooringConfig allows at most %d in the cluster", together, *c.MaxPerHour), nil
+		return kube.Reject(reasonTooFast,
+			"%d experiments must start together, but spec.chaos.maxPerHour of MooringConfig allows at most %d in the cluster", together,
+			*c.MaxPerHour), nil
 	}
 	return nil, nil
 }
@@ -75,7 +81,9 @@ func (ch *Checker) CheckGroupSize(ctx context.Context, together int) (*kube.Reje
 // CheckRules checks an experiment against the kill switch and the rules of MooringConfig, and returns
 // that configuration. It reads from the API server, so that a change of the kill switch takes effect
 // immediately.
-func (ch *Checker) CheckRules(ctx context.Context, e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy) (c v1alpha1.ChaosConfig, no *kube.Rejection, err error) {
+func (ch *Checker) CheckRules(
+	ctx context.Context, e *v1alpha1.ChaosExperiment, p *v1alpha1.DatabasePolicy,
+) (c v1alpha1.ChaosConfig, no *kube.Rejection, err error) {
 	c, err = kube.ChaosConfig(ctx, ch.kube.Live)
 	if err != nil {
 		return c, nil, err
@@ -96,11 +104,13 @@ func CheckAllowed(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperiment, p *v1alp
 		return nil, err
 	}
 	if len(c.Allow) > 0 && !slices.ContainsFunc(c.Allow, func(rule v1alpha1.ChaosRule) bool { return ruleAllows(rule, p, fault) }) {
-		return kube.Reject("NotAllowed", "no rule in spec.chaos.allow of MooringConfig allows %s in namespace %q for databases of grade %q", fault, p.Namespace, cmp.Or(p.Spec.Grade, "none")), nil
+		return kube.Reject("NotAllowed", "no rule in spec.chaos.allow of MooringConfig allows %s in namespace %q for databases of grade %q",
+			fault, p.Namespace, cmp.Or(p.Spec.Grade, "none")), nil
 	}
 	if c.MaxDuration != nil {
 		if most, err := c.MaxDuration.Parse(); err != nil || e.Spec.Duration.Duration > most {
-			return kube.Reject("TooLong", "the duration %v exceeds spec.chaos.maxDuration of MooringConfig (%s)", e.Spec.Duration.Duration, *c.MaxDuration), nil
+			return kube.Reject("TooLong", "the duration %v exceeds spec.chaos.maxDuration of MooringConfig (%s)", e.Spec.Duration.Duration,
+				*c.MaxDuration), nil
 		}
 	}
 	return nil, nil
@@ -108,8 +118,11 @@ func CheckAllowed(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperiment, p *v1alp
 
 // checkSlots enforces maxActive and maxPerHour. Experiments ahead of e in the queue count toward both
 // limits. beside is the number of other experiments that must start together with e.
-func (ch *Checker) checkSlots(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperiment, all []v1alpha1.ChaosExperiment, beside int) *kube.Rejection {
-	active, ahead := 0, 0
+func (ch *Checker) checkSlots(
+	c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperiment, all []v1alpha1.ChaosExperiment, beside int,
+) *kube.Rejection {
+	active := 0
+	ahead := 0
 	all = ch.active.withReserved(e, all)
 	startedAt := ch.active.startedRecently()
 	for i := range all {
@@ -129,6 +142,7 @@ func (ch *Checker) checkSlots(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperime
 			}
 		}
 	}
+
 	maps.DeleteFunc(startedAt, func(uid types.UID, lately bool) bool { return !lately || uid == e.UID })
 	line := ""
 	if ahead > 0 {
@@ -138,10 +152,14 @@ func (ch *Checker) checkSlots(c *v1alpha1.ChaosConfig, e *v1alpha1.ChaosExperime
 		line += fmt.Sprintf(", and %d must start together", beside+1)
 	}
 	if c.MaxActive != nil && active+ahead+beside >= int(*c.MaxActive) {
-		return kube.RejectBusy(reasonTooMany, "%d experiments are in progress%s: spec.chaos.maxActive of MooringConfig allows %d in the cluster", active, line, *c.MaxActive)
+		return kube.RejectBusy(reasonTooMany,
+			"%d experiments are in progress%s: spec.chaos.maxActive of MooringConfig allows %d in the cluster", active, line, *c.MaxActive)
 	}
+
 	if c.MaxPerHour != nil && len(startedAt)+ahead+beside >= int(*c.MaxPerHour) {
-		return kube.RejectBusy(reasonTooFast, "%d experiments started in the last hour%s: spec.chaos.maxPerHour of MooringConfig allows %d in the cluster", len(startedAt), line, *c.MaxPerHour)
+		return kube.RejectBusy(reasonTooFast,
+			"%d experiments started in the last hour%s: spec.chaos.maxPerHour of MooringConfig allows %d in the cluster", len(startedAt),
+			line, *c.MaxPerHour)
 	}
 	return nil
 }
@@ -167,10 +185,12 @@ func faultName(f *v1alpha1.Fault) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("determine fault kind: %w", err)
 	}
+
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(b, &fields); err != nil || len(fields) != 1 {
 		return "", fmt.Errorf("determine fault kind: the experiment specifies %d faults: %w", len(fields), err)
 	}
+
 	for name := range fields {
 		return name, nil
 	}

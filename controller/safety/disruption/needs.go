@@ -81,6 +81,7 @@ func reject(unmet []shortfall) *kube.Rejection {
 	if len(unmet) == 0 {
 		return nil
 	}
+
 	var reasons, remedies []string
 	var risks []v1alpha1.Risk
 	passes := true
@@ -90,6 +91,7 @@ func reject(unmet []shortfall) *kube.Rejection {
 		risks = faultspec.AddRisks(risks, s.risk)
 		passes = passes && s.passes
 	}
+
 	no := kube.Reject(string(risks[0]), "%s: %s, or %s",
 		strings.Join(kube.ClipList(reasons, 4), "; "), strings.Join(remedies, " and "), faultspec.HowToAccept(risks...))
 	no.Transient = passes

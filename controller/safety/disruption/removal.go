@@ -37,7 +37,8 @@ func (p *Claim) needCopy(target inventory.Member, faulted map[types.UID]bool) []
 	case len(others) == 0:
 		s.remedy = "leave a replica of it unaffected"
 	case p.hasLogin() && target.CommitRule() != nil && target.ReportedRole != "":
-		s.remedy, s.passes = "wait until a replica has caught up"+p.grantHint(), true
+		s.remedy = "wait until a replica has caught up" + p.grantHint()
+		s.passes = true
 	default:
 		s.remedy = p.loginRemedy()
 		s.passes = p.hasLogin() || p.readsFiles() && target.Role != v1alpha1.Primary && target.ObservedRole() == ""
@@ -56,6 +57,7 @@ func (p *Claim) needPeersInSync(others []inventory.Member) []shortfall {
 	if assumed == nil {
 		return nil
 	}
+
 	why := fmt.Sprintf("nothing confirms that %s are in sync", strings.Join(kube.ClipList(assumed, 8), ", "))
 	if p.storesErr != nil {
 		why += fmt.Sprintf(" (%s)", p.storesErr)
@@ -94,7 +96,8 @@ func (p *Claim) needCommits(target inventory.Member, faulted map[types.UID]bool)
 		s.why = fmt.Sprintf("commits on %q need %d of its replicas (%s), and without pod %q only %d would be known to acknowledge them",
 			primary.Pod.Name, rule.Needed, rule.Setting, target.Pod.Name, left)
 		if target.Acknowledges == nil && rule.Unidentified == 0 {
-			s.remedy, s.passes = p.loginRemedy(), p.hasLogin()
+			s.remedy = p.loginRemedy()
+			s.passes = p.hasLogin()
 		}
 		return []shortfall{s}
 	}
@@ -102,7 +105,9 @@ func (p *Claim) needCommits(target inventory.Member, faulted map[types.UID]bool)
 }
 
 // acknowledgersLeft counts the servers that would still acknowledge a primary's commits.
-func (p *Claim) acknowledgersLeft(rule inventory.CommitRule, primary inventory.Member, shard []inventory.Member, faulted map[types.UID]bool) int {
+func (p *Claim) acknowledgersLeft(
+	rule inventory.CommitRule, primary inventory.Member, shard []inventory.Member, faulted map[types.UID]bool,
+) int {
 	return rule.AcknowledgersLeft(primary, shard, func(m inventory.Member) bool {
 		failed := (m.Unavailable() || m.Unconfirmed()) && !p.tolerated[m.Pod.Name]
 		return p.targets(m) || faulted[m.Pod.UID] || failed

@@ -44,6 +44,7 @@ func (ch *Checker) resizeBlocker(
 	if who != "" || err != nil || i < 0 || lifecycle.RollingBack(z) || lifecycle.AutomaticGrowth(z) {
 		return who, err
 	}
+
 	var p v1alpha1.DatabasePolicy
 	if err := reader.Get(ctx, types.NamespacedName{Namespace: z.Namespace, Name: z.Spec.Target.Policy}, &p); err != nil {
 		return "", client.IgnoreNotFound(err)
@@ -51,16 +52,19 @@ func (ch *Checker) resizeBlocker(
 	if closed := WindowBlocker(&p, z, &z.Status.Targets[i], ch.now()); closed != "" {
 		return closed, nil
 	}
+
 	all, err := inventory.Members(ctx, reader, &p)
 	if err != nil {
 		return "", err
 	}
+
 	ch.inventory.AddProbeResults(&p, all)
 	x := &z.Status.Targets[i]
 	at := slices.IndexFunc(all, func(m inventory.Member) bool { return string(m.Pod.UID) == x.UID })
 	if at < 0 {
 		return "", nil // the pod was recreated, which ends the resize
 	}
+
 	own := all[at]
 	if why := inventory.Promoted(z, x.Pod, own.Role); why != "" {
 		return why, nil
@@ -68,6 +72,7 @@ func (ch *Checker) resizeBlocker(
 	if own.Unavailable() {
 		return "", nil // the pod is already unavailable, and may need the new size to recover
 	}
+
 	cluster := own.Copies(inventory.WithMissing(&p, all))
 	grows := lifecycle.Grows(z, x)
 	if who := ch.unhealthyMember(&p, cluster, own.Pod.UID); grows && who != "" && triesOwner(z, x) {
@@ -77,6 +82,7 @@ func (ch *Checker) resizeBlocker(
 	if grows && !inventory.DependsOnRoles(z) {
 		return waiting(x, ch.faultedMember(&p, all[at:at+1])), nil // growth disrupts nothing
 	}
+
 	if own.Role == "" && x.Role != "" && inventory.DetectsRoles(&p, all) {
 		return fmt.Sprintf("%q was a %s, but its role is now unknown", x.Pod, x.Role), nil
 	}
@@ -88,6 +94,7 @@ func (ch *Checker) resizeBlocker(
 	if grows {
 		return waiting(x, ch.faultedMember(&p, all[at:at+1])), nil
 	}
+
 	claim := &Claim{Policy: &p, Members: cluster, Selected: []inventory.Member{own}}
 	if err := ch.addRecoveries(ctx, reader, claim); err != nil {
 		return "", err
@@ -95,6 +102,7 @@ func (ch *Checker) resizeBlocker(
 	if who := ch.unhealthyMember(&p, claim.Members, own.Pod.UID); who != "" {
 		return waiting(x, who), nil
 	}
+
 	who, err = ch.maintenanceBlocker(ctx, z, &Claim{Policy: &p, Members: all, Selected: claim.Selected}, asked)
 	return waiting(x, who), err
 }
@@ -148,10 +156,12 @@ func (ch *Checker) competingWork(ctx context.Context, reader client.Reader, z *v
 	if other != "" {
 		return fmt.Sprintf("resize %q is in progress in database cluster %q", other, cluster), nil
 	}
+
 	experiments, err := ch.active.liveExperiments(ctx, reader, &v1alpha1.ChaosExperiment{ObjectMeta: z.ObjectMeta})
 	if err != nil {
 		return "", err
 	}
+
 	for i := range experiments {
 		e := &experiments[i]
 		for _, t := range e.Status.Targets {
@@ -160,7 +170,8 @@ func (ch *Checker) competingWork(ctx context.Context, reader client.Reader, z *v
 			}
 			if lifecycle.NodeFault(&e.Spec.Fault) {
 				if on, err := ch.runsOnNode(ctx, reader, z, own, t.Node); on || err != nil {
-					return fmt.Sprintf("waiting for experiment %q: it affects node %q, which runs instances of the same database cluster", e.Namespace+"/"+e.Name, t.Node), err
+					return fmt.Sprintf("waiting for experiment %q: it affects node %q, which runs instances of the same database cluster",
+						e.Namespace+"/"+e.Name, t.Node), err
 				}
 			} else if e.Namespace == z.Namespace && e.Spec.Target.Policy == z.Spec.Target.Policy && slices.Contains(own, t.Cluster) {
 				return fmt.Sprintf("waiting for experiment %q: it affects database cluster %q", e.Name, t.Cluster), nil
@@ -188,6 +199,7 @@ func (ch *Checker) unhealthyMember(p *v1alpha1.DatabasePolicy, cluster []invento
 	if who := ch.faultedMember(p, cluster); who != "" {
 		return who
 	}
+
 	for _, m := range cluster {
 		switch {
 		case m.Pod.UID == besides:
@@ -199,13 +211,15 @@ func (ch *Checker) unhealthyMember(p *v1alpha1.DatabasePolicy, cluster []invento
 		case m.State.Lost:
 			return "another member of its shard is lost: " + m.State.Reason
 		case m.Unresponsive != "":
-			return fmt.Sprintf("the server in pod %q in the same database cluster does not respond to its agent: %s", m.Pod.Name, m.Unresponsive)
+			return fmt.Sprintf("the server in pod %q in the same database cluster does not respond to its agent: %s", m.Pod.Name,
+				m.Unresponsive)
 		case m.Detached != "":
 			return fmt.Sprintf("the server in pod %q in the same database cluster is not serving: %s", m.Pod.Name, m.Detached)
 		case m.Unconfirmed():
 			return fmt.Sprintf("pod %q in the same database cluster may be lost: %s", m.Pod.Name, fleet.Text(m.State.AgentErr))
 		}
 	}
+
 	if no := inventory.CheckRolesAgree(cluster, cluster); no != nil {
 		return no.Message
 	}
@@ -213,7 +227,9 @@ func (ch *Checker) unhealthyMember(p *v1alpha1.DatabasePolicy, cluster []invento
 }
 
 // runsOnNode reports whether a node runs an instance of the given database clusters.
-func (ch *Checker) runsOnNode(ctx context.Context, reader client.Reader, z *v1alpha1.InstanceResize, clusters []string, node string) (bool, error) {
+func (ch *Checker) runsOnNode(
+	ctx context.Context, reader client.Reader, z *v1alpha1.InstanceResize, clusters []string, node string,
+) (bool, error) {
 	var p v1alpha1.DatabasePolicy
 	if err := ch.kube.Get(ctx, types.NamespacedName{Namespace: z.Namespace, Name: z.Spec.Target.Policy}, &p); err != nil {
 		return false, client.IgnoreNotFound(err)
@@ -231,12 +247,14 @@ func (ch *Checker) checkNotResizing(ctx context.Context, reader client.Reader, c
 		for _, m := range p.Selected {
 			clusters = append(clusters, m.Cluster)
 		}
+
 		name, cluster, err := ch.active.runningResize(ctx, reader, p.Policy.Namespace, p.Policy.Name, clusters, nil)
 		if err != nil {
 			return nil, err
 		}
 		if name != "" {
-			return kube.RejectTransient("Resizing", "resize %q is in progress in database cluster %q: wait until it finishes", name, cluster), nil
+			return kube.RejectTransient("Resizing", "resize %q is in progress in database cluster %q: wait until it finishes", name,
+				cluster), nil
 		}
 	}
 	return nil, nil
@@ -252,20 +270,24 @@ func (ch *Checker) MoveBlocker(ctx context.Context, reader client.Reader, in *ag
 	} else if err != nil {
 		return "", fmt.Errorf("read policy %q: %w", in.GetPolicy(), err)
 	}
+
 	all, err := inventory.Members(ctx, reader, &p)
 	if err != nil {
 		return "", err
 	}
+
 	own := slices.IndexFunc(all, func(m inventory.Member) bool { return string(m.Pod.UID) == in.GetPodUid() })
 	if own < 0 || inventory.Placement(&p) == inventory.PlacementNone {
 		return "its DatabasePolicy no longer requests placement", nil
 	}
+
 	ch.inventory.AddProbeResults(&p, all)
 	cluster := all[own].Copies(all)
 	for _, m := range cluster {
 		s, err := ch.agents.Status(m.Pod.Spec.NodeName)
 		if err != nil {
-			return fmt.Sprintf("could not determine whether pod %q in the same database cluster is moving: %s", m.Pod.Name, fleet.Text(err)), nil
+			return fmt.Sprintf("could not determine whether pod %q in the same database cluster is moving: %s", m.Pod.Name,
+				fleet.Text(err)), nil
 		}
 		for _, o := range s.Reply.GetInstances() {
 			if o.GetPodUid() == string(m.Pod.UID) && o.GetMoving() {
@@ -273,6 +295,7 @@ func (ch *Checker) MoveBlocker(ctx context.Context, reader client.Reader, in *ag
 			}
 		}
 	}
+
 	// A move has the same preconditions as a resize of the instance.
 	z := &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: namespace}}
 	z.Spec.Target.Policy = name

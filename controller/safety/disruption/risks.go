@@ -34,6 +34,7 @@ func (ch *Checker) CheckRisks(ctx context.Context, e *v1alpha1.ChaosExperiment, 
 			risks = append(risks, risk)
 		}
 	}
+
 	for _, risk := range risks {
 		if no := ch.judge(p, risk); no != nil {
 			return no, nil

@@ -70,7 +70,8 @@ func (ch *Checker) CheckRunning(ctx context.Context, e *v1alpha1.ChaosExperiment
 		if no != nil {
 			return no, nil
 		}
-		errs, rest = append(errs, err), rest[n:]
+		errs = append(errs, err)
+		rest = rest[n:]
 	}
 	return nil, errors.Join(errs...)
 }
@@ -80,7 +81,9 @@ func sameClaim(a, b v1alpha1.ChaosMemberStatus) bool {
 }
 
 // checkMembers is CheckRunning for the recorded members of one policy.
-func (ch *Checker) checkMembers(ctx context.Context, e *v1alpha1.ChaosExperiment, recorded []v1alpha1.ChaosMemberStatus) (*kube.Rejection, error) {
+func (ch *Checker) checkMembers(
+	ctx context.Context, e *v1alpha1.ChaosExperiment, recorded []v1alpha1.ChaosMemberStatus,
+) (*kube.Rejection, error) {
 	policy, own, no, err := ch.inventory.AcceptedPolicy(ctx, recorded[0].Namespace, recorded[0].Policy)
 	if err != nil {
 		return nil, err
@@ -88,7 +91,12 @@ func (ch *Checker) checkMembers(ctx context.Context, e *v1alpha1.ChaosExperiment
 	if no != nil {
 		return nil, errors.New(no.Message)
 	}
-	p := &Claim{Policy: policy, Members: currentMembers(recorded, own), tolerated: map[string]bool{}, removes: faultspec.Removes(&e.Spec.Fault)}
+	p := &Claim{
+		Policy:    policy,
+		Members:   currentMembers(recorded, own),
+		tolerated: map[string]bool{},
+		removes:   faultspec.Removes(&e.Spec.Fault),
+	}
 	for i := range recorded {
 		if recorded[i].Target {
 			p.Members[i].Role = "" // a deposed primary that keeps its label does not make this a multi-primary cluster
@@ -118,26 +126,32 @@ func (ch *Checker) checkOutage(
 	maps.DeleteFunc(nodes, func(_ string, s inventory.NodeState) bool { return !s.NotReady })
 	var experiments []v1alpha1.ChaosExperiment
 	if len(nodes) > 0 || slices.ContainsFunc(p.Members, lostCopy) {
-		others, err := ch.active.liveExperiments(ctx, ch.kube, &v1alpha1.ChaosExperiment{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, UID: e.UID}})
+		others, err := ch.active.liveExperiments(ctx, ch.kube,
+			&v1alpha1.ChaosExperiment{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, UID: e.UID}})
 		if err != nil {
 			return nil, err
 		}
 		experiments = append(others, *e)
 	}
+
 	var failed []string
 	for i := range recorded {
-		x, m := &recorded[i], &p.Members[i]
+		x := &recorded[i]
+		m := &p.Members[i]
 		if x.Target {
 			continue
 		}
+
 		node := m.Pod.Spec.NodeName
-		since, nodeDown := nodes[node].Since, nodes[node].NotReady
+		since := nodes[node].Since
+		nodeDown := nodes[node].NotReady
 		targeted, failover := expectedEffects(experiments, x, node)
 		// The API server stores the node's transition time in whole seconds.
 		if x.AlreadyDown || targeted || nodeDown && since.Before(lifecycle.AdmittedAt(e).Truncate(time.Second)) {
 			x.UnavailableSince = nil
 			continue
 		}
+
 		if !e.Spec.AllowWiderOutage && nodeDown && ch.now().Sub(since) >= readinessGrace {
 			return kube.Reject(reasonNodeNotReady, "node %q, which runs pod %q of database cluster %q, stopped being ready at %s",
 				node, x.Pod, x.Cluster, since.UTC().Format(time.RFC3339)), nil
@@ -147,9 +161,11 @@ func (ch *Checker) checkOutage(
 		}
 		// Replicas stop, lag and resynchronize while their primary is disrupted. One that restarts empty cannot take over.
 		if !lostCopy(*m) || failover && m.OutOfSync() && m.Copy != v1alpha1.CopyEmpty {
-			x.UnavailableSince, p.tolerated[m.Pod.Name] = nil, m.OutOfSync()
+			x.UnavailableSince = nil
+			p.tolerated[m.Pod.Name] = m.OutOfSync()
 			continue
 		}
+
 		if x.UnavailableSince == nil {
 			x.UnavailableSince = kube.MicroTime(ch.now())
 		}
@@ -157,11 +173,15 @@ func (ch *Checker) checkOutage(
 			p.tolerated[m.Pod.Name] = true
 			continue
 		}
-		failed = append(failed, fmt.Sprintf("pod %q has been unavailable since %s", namespace+"/"+x.Pod, x.UnavailableSince.UTC().Format(time.RFC3339)))
+
+		failed = append(failed,
+			fmt.Sprintf("pod %q has been unavailable since %s", namespace+"/"+x.Pod, x.UnavailableSince.UTC().Format(time.RFC3339)))
 	}
+
 	if len(failed) == 0 {
 		return nil, unread
 	}
+
 	var no *kube.Rejection
 	if !e.Spec.AllowWiderOutage {
 		// No experiments are passed, because Members already has an entry for each pod that they deleted.
@@ -170,6 +190,7 @@ func (ch *Checker) checkOutage(
 	if no != nil && no.Reason != reasonTooManyAffected {
 		return nil, errors.New(no.Message)
 	}
+
 	no = cmp.Or(no, ch.checkStillCommits(e, p))
 	if no == nil {
 		return nil, unread
@@ -183,6 +204,7 @@ func (ch *Checker) checkStillCommits(e *v1alpha1.ChaosExperiment, p *Claim) *kub
 	if !p.removes || faultspec.Accepts(&e.Spec, v1alpha1.RiskBlockedCommits) {
 		return nil
 	}
+
 	faulted := ch.active.faulted(p, nil)
 	for _, primary := range p.Members {
 		rule := primary.CommitRule()
@@ -190,7 +212,8 @@ func (ch *Checker) checkStillCommits(e *v1alpha1.ChaosExperiment, p *Claim) *kub
 			continue
 		}
 		if left := p.acknowledgersLeft(*rule, primary, primary.Copies(p.Members), faulted); left < rule.Needed {
-			return kube.Reject(string(v1alpha1.RiskBlockedCommits), "commits on %q need %d of its replicas (%s), and only %d acknowledge them",
+			return kube.Reject(string(v1alpha1.RiskBlockedCommits),
+				"commits on %q need %d of its replicas (%s), and only %d acknowledge them",
 				primary.Pod.Name, rule.Needed, rule.Setting, left)
 		}
 	}
@@ -243,7 +266,10 @@ func currentMembers(recorded []v1alpha1.ChaosMemberStatus, own []inventory.Membe
 	for i, x := range recorded {
 		if all[i].Pod == nil {
 			// The budget identifies targets by UID, so each placeholder needs its own.
-			all[i] = inventory.Member{Cluster: x.Cluster, Pod: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: x.Pod, UID: types.UID(x.Pod)}}}
+			all[i] = inventory.Member{
+				Cluster: x.Cluster,
+				Pod:     &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: x.Pod, UID: types.UID(x.Pod)}},
+			}
 		}
 		all[i].Shard = x.Shard // the fault can hide the shard, or a failover can seem to split it
 	}
@@ -255,7 +281,8 @@ func currentMembers(recorded []v1alpha1.ChaosMemberStatus, own []inventory.Membe
 func expectedEffects(experiments []v1alpha1.ChaosExperiment, x *v1alpha1.ChaosMemberStatus, node string) (targeted, failover bool) {
 	for i := range experiments {
 		o := &experiments[i]
-		wholeNode, samePolicy := lifecycle.NodeFault(&o.Spec.Fault), o.Namespace == x.Namespace && o.Spec.Target.Policy == x.Policy
+		wholeNode := lifecycle.NodeFault(&o.Spec.Fault)
+		samePolicy := o.Namespace == x.Namespace && o.Spec.Target.Policy == x.Policy
 		for j := range o.Status.Targets {
 			t := &o.Status.Targets[j]
 			targeted = targeted || samePolicy && t.Pod == x.Pod || wholeNode && t.Node == node

@@ -63,12 +63,14 @@ func (p *Claim) checkLastCopy(cluster []inventory.Member, faulted map[types.UID]
 	if len(shards) == 1 && !slices.ContainsFunc(unknown, isPrimary) && !shardedByOperator(cluster[0]) {
 		shards[0] = append(shards[0], unknown...) // nothing suggests a second shard
 	}
+
 	for _, copies := range shards {
 		copies = slices.DeleteFunc(copies, isArbiter)
 		others := slices.DeleteFunc(slices.Clone(copies), p.targets)
 		if !slices.ContainsFunc(copies, taken) || slices.ContainsFunc(others, serves) || p.allowsOutage(copies, cluster) {
 			continue
 		}
+
 		no := kube.Reject(reasonTooManyAffected, "shard %q would have no copy that is known to serve%s: "+
 			"keep one of its %d instances available, or set spec.chaos.maxAffected to 100%%",
 			copies[0].Shard, whyNoCopies(others), len(copies))

@@ -23,7 +23,8 @@ import (
 
 const (
 	// catchUpTime is how long a server may be catching up after a fault, and rebuildTime after it has replaced another.
-	catchUpTime, rebuildTime = 10 * time.Minute, 24 * time.Hour
+	catchUpTime = 10 * time.Minute
+	rebuildTime = 24 * time.Hour
 	// storesMaxAge lets the checks of one admission share an answer.
 	storesMaxAge = 5 * time.Second
 )
@@ -41,7 +42,8 @@ type storeAnswer struct {
 }
 
 func (ch *Checker) storesOf(ctx context.Context, m inventory.Member) (*agentpb.Stores, error) {
-	c, key := &ch.stores, types.NamespacedName{Namespace: m.Pod.Namespace, Name: m.Database}
+	c := &ch.stores
+	key := types.NamespacedName{Namespace: m.Pod.Namespace, Name: m.Database}
 	c.mu.Lock()
 	maps.DeleteFunc(c.answers, func(_ types.NamespacedName, a storeAnswer) bool { return ch.now().Sub(a.at).Abs() > storesMaxAge })
 	a, ok := c.answers[key]
@@ -62,6 +64,7 @@ func (ch *Checker) addRecoveries(ctx context.Context, reader client.Reader, p *C
 	if !engine.Traits().Sharded {
 		return nil
 	}
+
 	remedy := p.syncRemedy()
 	if engine == state.TiKV {
 		for _, target := range p.Selected {
@@ -72,21 +75,26 @@ func (ch *Checker) addRecoveries(ctx context.Context, reader client.Reader, p *C
 			}
 		}
 	}
+
 	disrupted, err := ch.active.disruptedWithin(ctx, reader, p, catchUpTime)
 	if err != nil {
 		return err
 	}
+
 	for i := range p.Members {
 		m := &p.Members[i]
 		switch replaced := m.ReplacedAt != nil && ch.now().Sub(m.ReplacedAt.Time) < rebuildTime; {
 		case p.targets(*m):
 		case replaced && m.Copy == v1alpha1.CopyNoData:
-			m.Copy, m.CopyNote = v1alpha1.CopyEmpty, "has replaced another server, and has no data yet"
+			m.Copy = v1alpha1.CopyEmpty
+			m.CopyNote = "has replaced another server, and has no data yet"
 		case m.Copy != v1alpha1.CopyAssumed && m.Copy != v1alpha1.CopyUnknown:
 		case replaced:
-			m.Copy, m.CopyNote = v1alpha1.CopyRecovering, "has replaced another server, and may still be copying its data: "+remedy
+			m.Copy = v1alpha1.CopyRecovering
+			m.CopyNote = "has replaced another server, and may still be copying its data: " + remedy
 		case disrupted[m.Pod.Name]:
-			m.Copy, m.CopyNote = v1alpha1.CopyRecovering, "may still be recovering from a fault: "+remedy
+			m.Copy = v1alpha1.CopyRecovering
+			m.CopyNote = "may still be recovering from a fault: " + remedy
 		}
 	}
 	return nil
@@ -97,16 +105,19 @@ func (ch *Checker) checkCoordinators(ctx context.Context, p *Claim, others []v1a
 	if engine := state.Engine(p.Policy.Spec.Engine); engine != state.TiKV && engine != state.TiDB {
 		return nil, nil
 	}
+
 	checked := map[string]bool{}
 	for _, target := range p.Selected {
 		if checked[target.Database] {
 			continue
 		}
+
 		checked[target.Database] = true
 		tier, err := ch.inventory.Tier(ctx, p.Policy.Namespace, target.Database, state.PD)
 		if err != nil {
 			return nil, err
 		}
+
 		faulted := ch.active.faulted(&Claim{Members: tier}, others)
 		var lost []string
 		for _, m := range tier {

@@ -28,6 +28,7 @@ func (ch *Checker) CheckSurvival(ctx context.Context, e *v1alpha1.ChaosExperimen
 		if no := ch.judge(p, chaos.RiskOf(kind, params, engine)); no != nil {
 			return no, nil
 		}
+
 		for _, m := range claim.Selected {
 			no, err := ch.checkMemberSurvival(ctx, e, p, claim.Policy, m)
 			if no != nil || err != nil {
@@ -52,7 +53,8 @@ func (ch *Checker) checkMemberSurvival(
 
 	name, _ := faultspec.Of(&e.Spec.Fault)
 	kind, _ := chaos.Find(name) // the planner has validated it
-	engine, server := state.Engine(policy.Spec.Engine), fmt.Sprintf("pod %q", pod.Namespace+"/"+pod.Name)
+	engine := state.Engine(policy.Spec.Engine)
+	server := fmt.Sprintf("pod %q", pod.Namespace+"/"+pod.Name)
 	in, missing := ch.inventory.InstanceOf(policy, m)
 	container := kube.Container(&pod, in.GetContainer())
 	byLiveness := kind.Ends == chaos.EndsNothing
@@ -90,7 +92,8 @@ func (ch *Checker) checkMemberSurvival(
 			"may not survive, because %s: shorten the fault, or %s",
 			server, name, why, faultspec.HowToAccept(v1alpha1.RiskLivenessRestart)), nil
 	case lost:
-		return ch.judge(p, chaos.Risk{Known: true, Reason: fmt.Sprintf("%s would delete the data in %s, because %s", name, server, why)}), nil
+		return ch.judge(p,
+			chaos.Risk{Known: true, Reason: fmt.Sprintf("%s would delete the data in %s, because %s", name, server, why)}), nil
 	}
 	return ch.judge(p, chaos.SurvivalRisk(name, engine, server, why)), nil
 }

@@ -47,7 +47,8 @@ func (tr *tracker) recordExperiment(e *v1alpha1.ChaosExperiment) {
 	maps.DeleteFunc(tr.started, func(_ types.UID, at time.Time) bool { return tr.now().Sub(at) >= time.Hour })
 	tr.started[e.UID] = tr.now()
 	if lifecycle.NodeFault(&e.Spec.Fault) {
-		tr.nodeFault, tr.nodeFaultAt = e.DeepCopy(), tr.now()
+		tr.nodeFault = e.DeepCopy()
+		tr.nodeFaultAt = tr.now()
 	}
 }
 
@@ -56,7 +57,8 @@ func (tr *tracker) reserve(all []*v1alpha1.ChaosExperiment) {
 	defer tr.mu.Unlock()
 	for _, e := range all {
 		c := *e.DeepCopy()
-		c.UID, c.CreationTimestamp = inventory.SelectionSeed(e), metav1.NewTime(tr.now())
+		c.UID = inventory.SelectionSeed(e)
+		c.CreationTimestamp = metav1.NewTime(tr.now())
 		tr.reserved = append(tr.reserved, c)
 	}
 }
@@ -97,7 +99,9 @@ func (tr *tracker) startedRecently() map[types.UID]bool {
 
 // liveExperiments lists the other experiments in e's namespace that may be active or have just killed a
 // server. It also lists the node faults of other namespaces.
-func (tr *tracker) liveExperiments(ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment) ([]v1alpha1.ChaosExperiment, error) {
+func (tr *tracker) liveExperiments(
+	ctx context.Context, reader client.Reader, e *v1alpha1.ChaosExperiment,
+) ([]v1alpha1.ChaosExperiment, error) {
 	recent, err := lifecycle.RecentExperiments(ctx, reader, e.Namespace, tr.now())
 	if err != nil {
 		return nil, err
@@ -110,7 +114,8 @@ func (tr *tracker) liveExperiments(ctx context.Context, reader client.Reader, e 
 
 	return slices.DeleteFunc(append(recent, elsewhere...), func(o v1alpha1.ChaosExperiment) bool {
 		killed := func(t v1alpha1.ChaosTargetStatus) bool { return tr.justKilled(t.Reason, kube.TimeOf(t.EndedAt)) }
-		return o.UID == e.UID || !lifecycle.Admitted(&o) || lifecycle.Finished(o.Status.Phase) && !slices.ContainsFunc(o.Status.Targets, killed)
+		return o.UID == e.UID || !lifecycle.Admitted(&o) ||
+			lifecycle.Finished(o.Status.Phase) && !slices.ContainsFunc(o.Status.Targets, killed)
 	}), nil
 }
 
@@ -122,7 +127,8 @@ func (tr *tracker) nodeExperiments(ctx context.Context, reader client.Reader, na
 	}
 
 	tr.mu.Lock()
-	n, at := tr.nodeFault, tr.nodeFaultAt
+	n := tr.nodeFault
+	at := tr.nodeFaultAt
 	tr.mu.Unlock()
 	if n != nil && tr.now().Sub(at) < cacheLag {
 		// The cache may not have this experiment or its admission yet.
@@ -142,6 +148,7 @@ func (tr *tracker) stillActive(e *v1alpha1.ChaosExperiment, lately time.Duration
 	if lifecycle.Finished(e.Status.Phase) || !lifecycle.Admitted(e) || lifecycle.Forged(e) != "" {
 		return false
 	}
+
 	for i := range e.Status.Targets {
 		x := &e.Status.Targets[i]
 		s, err := inventory.Connected(tr.agents.Status(x.Node))
@@ -152,6 +159,7 @@ func (tr *tracker) stillActive(e *v1alpha1.ChaosExperiment, lately time.Duration
 			return true
 		}
 	}
+
 	since := tr.now().Sub(lifecycle.AdmittedAt(e))
 	return since >= -lifecycle.MaxClockSkew && since < e.Spec.Duration.Duration+faultspec.StartAllowance+lately
 }
@@ -168,7 +176,8 @@ func (tr *tracker) faulted(p *Claim, others []v1alpha1.ChaosExperiment) map[type
 	hit := map[types.UID]bool{}
 	for i := range others {
 		for _, t := range others[i].Status.Targets {
-			if t.FaultUID != "" && (!lifecycle.TargetEnded(&t) || lifecycle.MayResume(&others[i], &t, tr.now()) || tr.justKilled(t.Reason, kube.TimeOf(t.EndedAt))) {
+			if t.FaultUID != "" && (!lifecycle.TargetEnded(&t) || lifecycle.MayResume(&others[i], &t, tr.now()) ||
+				tr.justKilled(t.Reason, kube.TimeOf(t.EndedAt))) {
 				hit[types.UID(t.UID)] = true
 				if lifecycle.NodeFault(&others[i].Spec.Fault) {
 					p.hitAllOn(t.Node, hit)
@@ -176,21 +185,25 @@ func (tr *tracker) faulted(p *Claim, others []v1alpha1.ChaosExperiment) map[type
 			}
 		}
 	}
+
 	asked := map[string]bool{}
 	for _, m := range p.Members {
 		node := m.Pod.Spec.NodeName
 		if node == "" || asked[node] {
 			continue
 		}
+
 		asked[node] = true
 		s, err := inventory.Connected(tr.agents.Status(node))
 		if err != nil {
 			continue // the experiments' status and the member's state still count
 		}
+
 		pods := map[string]string{}
 		for _, in := range s.Reply.GetInstances() {
 			pods[in.GetId()] = in.GetPodUid()
 		}
+
 		for _, f := range s.Reply.GetFaults() {
 			if f.GetPhase() == "ended" && !tr.justKilled(f.GetReason(), f.GetEnded().AsTime()) {
 				continue
@@ -231,10 +244,13 @@ func resizesInProgress(
 func (tr *tracker) runningResize(
 	ctx context.Context, reader client.Reader, namespace, policy string, clusters []string, next *v1alpha1.InstanceResize,
 ) (name, cluster string, err error) {
-	running, err := resizesInProgress(ctx, reader, namespace, func(z *v1alpha1.InstanceResize) bool { return z.Spec.Target.Policy == policy })
+	running, err := resizesInProgress(ctx, reader, namespace, func(z *v1alpha1.InstanceResize) bool {
+		return z.Spec.Target.Policy == policy
+	})
 	if err != nil {
 		return "", "", err
 	}
+
 	for _, z := range running {
 		if next != nil && lifecycle.RunsAlongside(next, z) {
 			continue

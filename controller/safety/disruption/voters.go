@@ -48,15 +48,18 @@ func (p *Claim) checkVoters(name string, cluster []inventory.Member, faulted map
 	if !p.keepsQuorum() {
 		return nil
 	}
+
 	checked := map[string]bool{}
 	for _, target := range cluster {
 		if !p.targets(target) || checked[target.Pod.Name] || p.standsAlone(target) {
 			continue
 		}
+
 		electorate, counted := target.Electorate(p.Policy, p.Members)
 		for _, m := range electorate {
 			checked[m.Pod.Name] = target.SharesShard(m) || checked[m.Pod.Name]
 		}
+
 		rule := memberVotes(electorate, counted)
 		if state.Engine(p.Policy.Spec.Engine).Description().PrimariesVote {
 			rule = primaryVotes(p.Policy, electorate, counted)
@@ -77,14 +80,22 @@ func memberVotes(shard []inventory.Member, counted int) *quorumRule {
 	if !slices.ContainsFunc(shard, func(m inventory.Member) bool { return m.IsVoter() || labeled(m.Pod) }) {
 		return nil
 	}
+
 	voters := map[string]string{}
 	for _, m := range shard {
 		if m.IsVoter() || m.Votes == nil && !labeled(m.Pod) {
 			voters[m.Pod.Name] = m.Pod.Name
 		}
 	}
+
 	limit := func(n int) int { return lessThanHalf(min(cmp.Or(counted, n), n)) }
-	return &quorumRule{unit: "voting instances", why: "less than half" + overrideQuorum, domain: domainByName(voters), limit: limit, quorum: true}
+	return &quorumRule{
+		unit:   "voting instances",
+		why:    "less than half" + overrideQuorum,
+		domain: domainByName(voters),
+		limit:  limit,
+		quorum: true,
+	}
 }
 
 // primaryVotes returns the rule for a Redis Cluster, in which each shard with slots has one vote.
@@ -96,25 +107,33 @@ func primaryVotes(p *v1alpha1.DatabasePolicy, all []inventory.Member, counted in
 	if !sharded && !anyVoter {
 		return nil
 	}
+
 	for _, m := range unknown {
 		shards = append(shards, []inventory.Member{m})
 	}
-	voters, known, unread := map[string]string{}, 0, false
+
+	voters := map[string]string{}
+	known := 0
+	unread := false
 	for _, copies := range shards {
 		led := slices.ContainsFunc(copies, isPrimary)
 		for _, m := range copies {
 			if m.IsVoter() || (m.Votes == nil || !anyVoter) && (isPrimary(m) || !led && m.Role == "") {
-				voters[m.Pod.Name], unread = copies[0].Pod.Name, unread || m.Votes == nil
+				voters[m.Pod.Name] = copies[0].Pod.Name
+				unread = unread || m.Votes == nil
 			}
 		}
 		if slices.ContainsFunc(copies, inventory.Member.IsVoter) {
 			known++
 		}
 	}
-	why, limit := "one, or less than half"+overrideQuorum, oneOrLessThanHalf
+
+	why := "one, or less than half" + overrideQuorum
+	limit := oneOrLessThanHalf
 	switch assumed := limit; {
 	case counted > 0:
-		why, limit = "less than half"+overrideQuorum, func(n int) int { return min(lessThanHalf(counted), assumed(n)) }
+		limit = func(n int) int { return min(lessThanHalf(counted), assumed(n)) }
+		why = "less than half" + overrideQuorum
 	case unread && p.Spec.Probe != nil:
 		why = "one, or less than half of those that are known to have slots: grant +cluster|nodes to the probe"
 		limit = func(int) int { return assumed(known) }

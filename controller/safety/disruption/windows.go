@@ -13,6 +13,7 @@ func OutsideWindows(p *v1alpha1.DatabasePolicy, now time.Time) string {
 	if p.Spec.Resize == nil || p.Spec.Resize.ChangeWindows == nil {
 		return ""
 	}
+
 	windows := p.Spec.Resize.ChangeWindows
 	var next time.Time
 	for _, w := range windows.Weekly {

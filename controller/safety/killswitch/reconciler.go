@@ -132,7 +132,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, name types.NamespacedName) (
 		set(metav1.ConditionFalse, "Ending", "faults are being stopped: "+strings.Join(kube.ClipList(waits, 8), "; "))
 	case len(silent) > 0:
 		again = time.Second
-		set(metav1.ConditionUnknown, "AgentsSilent", fmt.Sprintf("no fault is active on the reachable nodes; %d nodes are unreachable, and faults there expire automatically: %s", len(silent), strings.Join(kube.ClipList(silent, 8), ", ")))
+		set(metav1.ConditionUnknown, "AgentsSilent",
+			fmt.Sprintf("no fault is active on the reachable nodes; %d nodes are unreachable, and faults there expire automatically: %s",
+				len(silent), strings.Join(kube.ClipList(silent, 8), ", ")))
 	default:
 		set(metav1.ConditionTrue, lifecycle.ReasonHalted, "no fault is active, and none can start until spec.chaos.halt is unset")
 	}
@@ -152,7 +154,8 @@ func (r *Reconciler) unfinished(ctx context.Context) ([]v1alpha1.ChaosExperiment
 }
 
 func (r *Reconciler) updateStatus(ctx context.Context, c, after *v1alpha1.MooringConfig) error {
-	was, is := meta.FindStatusCondition(c.Status.Conditions, v1alpha1.Halted), meta.FindStatusCondition(after.Status.Conditions, v1alpha1.Halted)
+	was := meta.FindStatusCondition(c.Status.Conditions, v1alpha1.Halted)
+	is := meta.FindStatusCondition(after.Status.Conditions, v1alpha1.Halted)
 	if was != nil && was.Reason == is.Reason && was.Message == is.Message && c.Status.ObservedGeneration == c.Generation {
 		return nil
 	}
@@ -162,6 +165,7 @@ func (r *Reconciler) updateStatus(ctx context.Context, c, after *v1alpha1.Moorin
 	if was == nil && is.Reason == "Off" || was != nil && was.Reason == is.Reason {
 		return nil
 	}
+
 	r.kube.Events.Eventf(after, nil, corev1.EventTypeWarning, is.Reason, "Halt", "%s", is.Message)
 	r.log.Warn("kill switch", "component", "chaos", "state", is.Reason, "message", is.Message)
 	return nil
@@ -175,22 +179,26 @@ func (r *Reconciler) haltNodes(ctx context.Context) (left, silent []string, err 
 	if err != nil {
 		return nil, nil, err
 	}
+
 	var mu sync.Mutex
 	asked := map[[2]string]bool{} // by node and uid
 	// Repeat, because agents can report newly started faults during a pass.
 	for pass, before := 0, -1; pass < maxPasses && len(asked) > before; pass++ {
-		before, silent = len(asked), nil
+		before = len(asked)
+		silent = nil
 		var all sync.WaitGroup
 		for _, node := range nodes {
 			s, err := inventory.Connected(r.agents.Status(node))
 			if err != nil {
 				silent = append(silent, node)
 			}
+
 			for _, f := range s.Reply.GetFaults() {
 				which := [2]string{node, f.GetUid()}
 				if f.GetPhase() == "ended" || asked[which] {
 					continue
 				}
+
 				asked[which] = true
 				all.Go(func() {
 					ctx, cancel := context.WithTimeout(ctx, kube.RequestTimeout)
@@ -206,6 +214,7 @@ func (r *Reconciler) haltNodes(ctx context.Context) (left, silent []string, err 
 		}
 		all.Wait()
 	}
+
 	slices.Sort(left)
 	slices.Sort(silent)
 	return left, silent, nil

@@ -21,7 +21,12 @@ type action struct {
 	key string
 }
 
-const reasonCreated, reasonChanged, reasonDeleted, reasonApproved = "Created", "Changed", "Deleted", "Approved"
+const (
+	reasonCreated  = "Created"
+	reasonChanged  = "Changed"
+	reasonDeleted  = "Deleted"
+	reasonApproved = "Approved"
+)
 
 // controlFields are the fields whose changes are actions of their own.
 var controlFields = []string{"spec.abort", "spec.chaos.halt", "spec.suspend", "spec.approved", "spec.reapproved"}
@@ -40,8 +45,11 @@ func actionsOf(was, is client.Object) []action {
 		}
 		return []action{deleted}
 	}
-	before, now := recordOf(was), recordOf(is)
-	actions, fields := controlActions(before, now), changedFields("spec", specOf(was), specOf(is))
+
+	before := recordOf(was)
+	now := recordOf(is)
+	actions := controlActions(before, now)
+	fields := changedFields("spec", specOf(was), specOf(is))
 	if len(actions) > 0 {
 		fields = slices.DeleteFunc(fields, func(f string) bool { return slices.Contains(controlFields, f) })
 	}
@@ -91,9 +99,11 @@ func summary(o client.Object) (text string) {
 	dryRun := false
 	switch o := o.(type) {
 	case *v1alpha1.ChaosExperiment:
-		text, dryRun = "policy "+o.Spec.Target.Policy, o.Spec.DryRun
+		text = "policy " + o.Spec.Target.Policy
+		dryRun = o.Spec.DryRun
 	case *v1alpha1.InstanceResize:
-		text, dryRun = "policy "+o.Spec.Target.Policy, o.Spec.DryRun
+		text = "policy " + o.Spec.Target.Policy
+		dryRun = o.Spec.DryRun
 		if o.Spec.NUMA != nil {
 			text += ", " + query.DescribePin(o.Spec.NUMA)
 		}
@@ -104,6 +114,7 @@ func summary(o client.Object) (text string) {
 			text += ", memory " + new(memory.DeepCopy()).String()
 		}
 	}
+
 	if dryRun {
 		text += ", dry run"
 	}
@@ -124,6 +135,7 @@ func changedFields(path string, was, is any) (paths []string) {
 	if reflect.DeepEqual(was, is) {
 		return nil
 	}
+
 	a, _ := was.(map[string]any)
 	b, _ := is.(map[string]any)
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))

@@ -14,6 +14,7 @@ func TestCompatAnnotationKeys(t *testing.T) {
 	for key := range reg.Stamp(nil, []byte(`{"spec": {}}`), "alice") {
 		facts = append(facts, "creation: "+key)
 	}
+
 	old := []byte(`{"metadata": {"generation": 1}, "spec": {}}`)
 	for _, spec := range []string{
 		`{"abort": true}`,

@@ -17,7 +17,10 @@ import (
 	"github.com/mooring-dev/mooring/controller/cluster/lifecycle"
 )
 
-const reasonStarted, reasonStopped = "Started", "Stopped"
+const (
+	reasonStarted = "Started"
+	reasonStopped = "Stopped"
+)
 
 // observeExperiment reports the start of an experiment and a stop by its guards.
 func (t *Trail) observeExperiment(was, e *v1alpha1.ChaosExperiment) {
@@ -25,6 +28,7 @@ func (t *Trail) observeExperiment(was, e *v1alpha1.ChaosExperiment) {
 	for _, x := range was.Status.Targets {
 		before[x.UID] = x
 	}
+
 	var pods []string
 	for _, x := range e.Status.Targets {
 		pods = append(pods, x.Pod)
@@ -39,17 +43,20 @@ func (t *Trail) observeExperiment(was, e *v1alpha1.ChaosExperiment) {
 			t.notifyPods(e, &x, corev1.EventTypeNormal, "FaultEnded")
 		}
 	}
+
 	if lifecycle.Admitted(e) && !lifecycle.Admitted(was) {
 		who := e.Status.RequestedBy
 		detail := fmt.Sprintf("%s for %v on %s", e.Status.Fault, e.Spec.Duration.Duration, strings.Join(pods, ", "))
 		if ownedByDrill(e) {
-			who, detail = Automatic, detail+"; requested "+By(who)
+			detail = detail + "; requested " + By(who)
+			who = Automatic
 		}
 		if len(e.Status.ApprovedBy) > 0 {
 			detail += "; approved by " + strings.Join(e.Status.ApprovedBy, ", ")
 		}
 		t.report(e, reasonStarted, who, detail)
 	}
+
 	if lifecycle.SafetyStop(e) && !lifecycle.SafetyStop(was) {
 		cause := cmp.Or(lifecycle.WiderOutage(e), meta.FindStatusCondition(e.Status.Conditions, v1alpha1.SteadyState))
 		t.report(e, reasonStopped, Automatic, messageOf(cause))
@@ -65,10 +72,12 @@ func (t *Trail) notifyPods(e *v1alpha1.ChaosExperiment, x *v1alpha1.ChaosTargetS
 	if !lifecycle.NodeFault(&e.Spec.Fault) {
 		return
 	}
+
 	var pods corev1.PodList
 	if err := t.kube.List(context.Background(), &pods, client.MatchingFields{kube.PodsByNode: x.Node}); err != nil {
 		t.log.Warn("cannot leave events on the pods of a node", "component", "chaos", "node", x.Node, "err", err)
 	}
+
 	for i := range pods.Items {
 		if pod := &pods.Items[i]; pod.UID != target.UID && !kube.PodTerminated(pod) {
 			t.kube.Events.Eventf(pod, nil, kind, reason, "Experiment", "a chaos experiment affects the whole node")

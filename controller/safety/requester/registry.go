@@ -13,10 +13,16 @@ import (
 )
 
 // These stand in for the name of a user. Automatic is the controller itself.
-const Automatic, Unknown = "automatic", "unknown user"
+const (
+	Automatic = "automatic"
+	Unknown   = "unknown user"
+)
 
 // maxEntries bounds the memory of a Registry, and maxNameLength is the limit of a name in a status.
-const maxEntries, maxNameLength = 8192, 512
+const (
+	maxEntries    = 8192
+	maxNameLength = 512
+)
 
 // Registry finds the users of actions. It is safe for concurrent use.
 type Registry struct {
@@ -39,7 +45,8 @@ func (reg *Registry) IsController(user string) bool { return user == reg.control
 
 // RecordDeletion remembers the user who asks to delete an object.
 func (reg *Registry) RecordDeletion(uid types.UID, user string) {
-	key, who := string(uid)+keyDeleted, reg.display(user)
+	key := string(uid) + keyDeleted
+	who := reg.display(user)
 	if earlier, ok := reg.unstored.Get(key); ok && earlier != who {
 		who = "" // only one of the requests deletes the object, and nothing tells which
 	}

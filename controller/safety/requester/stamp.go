@@ -33,7 +33,8 @@ func (reg *Registry) Stamp(old, object []byte, user string, groups ...string) ma
 		is.Metadata.Generation++
 	}
 
-	sent, result := is.Metadata.Annotations, map[string]string{}
+	sent := is.Metadata.Annotations
+	result := map[string]string{}
 	for key, value := range sent {
 		if !kube.IsUserKey(key) {
 			result[key] = value

@@ -17,7 +17,10 @@ func TestStamp(t *testing.T) {
 	type names = map[string]string
 	const stored = `{"metadata": {"generation": 2, "annotations": {"mooring.dev/uid": "u",
 		"users.mooring.dev/created": "alice", "users.mooring.dev/changed.2": "carol"}}, "spec": {}}`
-	const changed, uid = kube.UserPrefix + "changed.", kube.UIDAnnotation
+	const (
+		changed = kube.UserPrefix + "changed."
+		uid     = kube.UIDAnnotation
+	)
 	kept := names{uid: "u", keyCreated: "alice", changed + "2": "carol"}
 	for name, test := range map[string]struct {
 		old, object string

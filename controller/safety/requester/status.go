@@ -23,11 +23,13 @@ func (reg *Registry) approver(r *record, name, inStatus string, fourEyes bool) s
 	who := reg.display(r.Metadata.Annotations[key])
 	if key == "" && r.Metadata.Annotations[keyCreated] == "" && r.approvals(name) > 0 {
 		// An object stored without annotations has the name only in its status, and no scope.
-		who, approved = inStatus, notSuspended
+		who = inStatus
+		approved = notSuspended
 		if r.Status.ObservedGeneration == r.Metadata.Generation {
 			approved |= continuesAfterFailure
 		}
 	}
+
 	selfApproved := !notSuspended.covers(r.scope()) && who == reg.display(r.Metadata.Annotations[keyWidened]) &&
 		who != r.Status.RequestedBy // Objection has a clearer message for the requester
 	if fourEyes && (selfApproved || !approved.covers(r.scope())) {
@@ -42,7 +44,8 @@ func (reg *Registry) AttributeTargets(z *v1alpha1.InstanceResize) (changed bool)
 	for i := range z.Status.Targets {
 		if x := &z.Status.Targets[i]; x.State == crdtypes.TargetPending {
 			who := reg.approver(r, x.Pod, x.ApprovedBy, z.Status.FourEyes)
-			x.ApprovedBy, changed = who, changed || who != x.ApprovedBy
+			changed = changed || who != x.ApprovedBy
+			x.ApprovedBy = who
 		}
 	}
 	return changed
@@ -63,7 +66,8 @@ func (reg *Registry) Attribute(ctx context.Context, e *v1alpha1.ChaosExperiment)
 func (reg *Registry) AttributeWorkflow(ctx context.Context, w *v1alpha1.ChaosWorkflow, fourEyes bool) {
 	owner, _ := reg.Owner(ctx, w)
 	w.Status.RequestedBy = cmp.Or(w.Status.RequestedBy, person(reg.user(w, keyCreated)), owner)
-	r, approvers := recordOf(w), map[string]string{}
+	r := recordOf(w)
+	approvers := map[string]string{}
 	for _, step := range w.Spec.Approved {
 		if who := reg.approver(r, step, w.Status.Approvals[step], fourEyes); who != "" {
 			approvers[step] = who
@@ -96,6 +100,7 @@ func (reg *Registry) Creator(o client.Object) string {
 	if who != "" {
 		return who
 	}
+
 	// Only the controller can set these owners; see deploy/base/guard.yaml.
 	switch o := o.(type) {
 	case *v1alpha1.InstanceResize:
@@ -123,7 +128,9 @@ func (reg *Registry) Owner(ctx context.Context, o metav1.Object) (owner string, 
 	if by == nil || !ownedByDrill(o) || strings.Contains(by.Name, " ") {
 		return "", nil
 	}
-	name, who := types.NamespacedName{Namespace: o.GetNamespace(), Name: by.Name}, ""
+
+	name := types.NamespacedName{Namespace: o.GetNamespace(), Name: by.Name}
+	who := ""
 	switch by.Kind {
 	case "ChaosSchedule":
 		var s v1alpha1.ChaosSchedule
@@ -133,9 +140,11 @@ func (reg *Registry) Owner(ctx context.Context, o metav1.Object) (owner string, 
 	case "ChaosWorkflow":
 		var w v1alpha1.ChaosWorkflow
 		if reg.kube.Get(ctx, name, &w) == nil && w.UID == by.UID {
-			who, approved = w.Status.RequestedBy, approvals(&w)
+			who = w.Status.RequestedBy
+			approved = approvals(&w)
 		}
 	}
+
 	owner = by.Kind + " " + by.Name
 	if who != "" {
 		owner += " of " + who

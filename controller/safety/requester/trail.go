@@ -39,6 +39,7 @@ func (t *Trail) Observe(was, is client.Object) {
 	if is == nil {
 		t.users.unstored.Remove(memoryKey(was, keyCreated)) // a user can take the name now
 	}
+
 	switch is := is.(type) {
 	case *v1alpha1.ChaosExperiment:
 		if was, ok := was.(*v1alpha1.ChaosExperiment); ok {
@@ -57,6 +58,7 @@ func (t *Trail) CatchUp(o client.Object) {
 	if finished || was.Metadata.Generation >= o.GetGeneration() {
 		return
 	}
+
 	is := recordOf(o)
 	actions := controlActions(was, is)
 	switch {
@@ -72,21 +74,27 @@ func (t *Trail) CatchUp(o client.Object) {
 
 // observedRecord returns the version of an object on which the last leader acted.
 func observedRecord(o client.Object) (r *record, finished bool) {
-	r, awaited := recordOf(o), ""
+	r = recordOf(o)
+	awaited := ""
 	r.Metadata.Generation = observedGeneration(o)
 	switch o := o.(type) {
 	case *v1alpha1.ChaosExperiment:
-		r.Spec.Abort, finished = o.Status.AbortedBy != "", lifecycle.Finished(o.Status.Phase)
+		r.Spec.Abort = o.Status.AbortedBy != ""
+		finished = lifecycle.Finished(o.Status.Phase)
 	case *v1alpha1.ChaosWorkflow:
-		r.Spec.Abort, finished = false, o.Status.Phase.Over()
+		r.Spec.Abort = false
+		finished = o.Status.Phase.Over()
 		if _, last := lifecycle.StepsStarted(o); last != nil && last.State == v1alpha1.StepRunning {
 			awaited = last.Name
 		}
 	case *v1alpha1.InstanceResize:
-		r.Spec.Abort, finished, awaited = false, lifecycle.ResizeFinished(o.Status.Phase), o.Status.Next
+		r.Spec.Abort = false
+		finished = lifecycle.ResizeFinished(o.Status.Phase)
+		awaited = o.Status.Next
 	case *v1alpha1.MooringConfig:
 		r.Spec.Chaos.Halt = o.Status.HaltedBy != ""
 	}
+
 	r.Spec.Approved = slices.DeleteFunc(r.Spec.Approved, func(name string) bool { return name == awaited })
 	return r, finished
 }

@@ -29,6 +29,7 @@ func WriteArchive(file string, images map[string]v1.ImageIndex) error {
 			Add: images[ref], Descriptor: v1.Descriptor{Annotations: map[string]string{refName: ref}},
 		})
 	}
+
 	dir, err := os.MkdirTemp("", "oci-layout-")
 	if err != nil {
 		return err
@@ -40,16 +41,19 @@ func WriteArchive(file string, images map[string]v1.ImageIndex) error {
 	if err := writeDockerManifest(dir, images); err != nil {
 		return fmt.Errorf("write manifest.json: %w", err)
 	}
+
 	entries, err := Tree(dir, func(string) bool { return true })
 	if err != nil {
 		return err
 	}
+
 	for i, e := range entries { // the user and the umask must not affect the archive
 		entries[i] = Entry{Name: e.Name, Source: e.Source, Mode: 0o644}
 		if e.Mode.IsDir() {
 			entries[i].Mode = fs.ModeDir | 0o755
 		}
 	}
+
 	f, err := os.Create(file)
 	if err != nil {
 		return err
@@ -62,14 +66,17 @@ func ReadArchive(file, ref, dir string) (v1.ImageIndex, error) {
 	if err := unpack(file, dir); err != nil {
 		return nil, fmt.Errorf("unpack %s: %w", file, err)
 	}
+
 	index, err := layout.ImageIndexFromPath(dir)
 	if err != nil {
 		return nil, fmt.Errorf("%s is not an OCI image archive: %w", file, err)
 	}
+
 	manifest, err := index.IndexManifest()
 	if err != nil {
 		return nil, fmt.Errorf("read the index of %s: %w", file, err)
 	}
+
 	for _, d := range manifest.Manifests {
 		if d.Annotations[refName] == ref {
 			return index.ImageIndex(d.Digest)
@@ -101,13 +108,16 @@ func unpack(file, dir string) error {
 		if h.Typeflag != tar.TypeReg {
 			continue
 		}
+
 		if err := root.MkdirAll(path.Dir(h.Name), 0o755); err != nil {
 			return err
 		}
+
 		out, err := root.Create(h.Name)
 		if err != nil {
 			return err
 		}
+
 		_, err = io.Copy(out, r)
 		if err := errors.Join(err, out.Close()); err != nil {
 			return err

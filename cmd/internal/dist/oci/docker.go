@@ -21,15 +21,18 @@ func writeDockerManifest(dir string, images map[string]v1.ImageIndex) error {
 		if err != nil {
 			return err
 		}
+
 		for _, d := range index.Manifests {
 			image, err := images[ref].Image(d.Digest)
 			if err != nil {
 				return err
 			}
+
 			tag := ref
 			if len(index.Manifests) > 1 { // that store has one architecture per tag
 				tag += "-" + d.Platform.Architecture
 			}
+
 			entry, err := dockerEntry(image, tag)
 			if err != nil {
 				return err
@@ -37,6 +40,7 @@ func writeDockerManifest(dir string, images map[string]v1.ImageIndex) error {
 			all = append(all, entry)
 		}
 	}
+
 	data, err := json.Marshal(all)
 	if err != nil {
 		return err
@@ -50,6 +54,7 @@ func dockerEntry(image v1.Image, ref string) (tarball.Descriptor, error) {
 	if err != nil {
 		return tarball.Descriptor{}, err
 	}
+
 	config, err := image.ConfigFile()
 	if err != nil {
 		return tarball.Descriptor{}, err
@@ -57,6 +62,7 @@ func dockerEntry(image v1.Image, ref string) (tarball.Descriptor, error) {
 	if !strings.Contains(ref, ":") {
 		ref = config.Config.Labels["org.opencontainers.image.title"] + ":" + ref
 	}
+
 	blob := func(d v1.Descriptor) string { return path.Join("blobs", d.Digest.Algorithm, d.Digest.Hex) }
 	entry := tarball.Descriptor{Config: blob(manifest.Config), RepoTags: []string{ref}}
 	for _, layer := range manifest.Layers {

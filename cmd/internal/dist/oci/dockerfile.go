@@ -49,9 +49,11 @@ func ParseStage(r io.Reader, name string) (Stage, error) {
 		}
 		pending = ""
 	}
+
 	if err := s.Err(); err != nil {
 		return Stage{}, fmt.Errorf("read Dockerfile: %w", err)
 	}
+
 	switch {
 	case pending != "":
 		return Stage{}, errors.New("parse Dockerfile: the last line is continued by nothing")
@@ -83,6 +85,7 @@ func (p *parser) instruction(text string) error {
 	if strings.Contains(rest, "$") {
 		return fmt.Errorf("%s %q: variables are not supported in a final stage", word, rest)
 	}
+
 	switch strings.ToUpper(word) {
 	case "COPY":
 		return p.copy(rest)
@@ -122,7 +125,8 @@ func (p *parser) from(rest string) error {
 
 func (p *parser) copy(rest string) error {
 	f := strings.Fields(rest)
-	from, ok := "", false
+	from := ""
+	ok := false
 	if len(f) == 3 {
 		from, ok = strings.CutPrefix(f[0], "--from=")
 	}

@@ -79,6 +79,7 @@ func (s Stage) Image(arch, bin string) (v1.Image, error) {
 		}
 		entries = append(entries, Entry{Name: c.Target[1:], Mode: 0o755, Source: filepath.Join(bin, name)})
 	}
+
 	layer, err := Layer(entries)
 	if err != nil {
 		return nil, err

@@ -39,6 +39,7 @@ func Tree(root string, keep func(name string) bool) ([]Entry, error) {
 		if err != nil {
 			return err
 		}
+
 		name, err := filepath.Rel(root, path)
 		if err != nil || name == "." {
 			return err
@@ -49,10 +50,12 @@ func Tree(root string, keep func(name string) bool) ([]Entry, error) {
 			}
 			return nil
 		}
+
 		e, err := entryOf(path, name)
 		if err != nil || e == nil {
 			return err
 		}
+
 		entries = append(entries, *e)
 		return nil
 	})
@@ -68,10 +71,13 @@ func entryOf(path, name string) (*Entry, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	e := &Entry{Name: name, Mode: info.Mode()}
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
-		e.UID, e.GID = int(st.Uid), int(st.Gid)
+		e.UID = int(st.Uid)
+		e.GID = int(st.Gid)
 	}
+
 	switch {
 	case info.IsDir():
 	case info.Mode().IsRegular():
@@ -111,19 +117,23 @@ func writeEntry(w *tar.Writer, e Entry) error {
 	if e.Name == "" || strings.HasPrefix(e.Name, "/") || !filepath.IsLocal(e.Name) {
 		return errors.New("the name must be relative and stay inside the image")
 	}
+
 	h := &tar.Header{
 		Name: e.Name, Mode: permissions(e.Mode), Uid: e.UID, Gid: e.GID, ModTime: fixedTime(), Format: tar.FormatPAX,
 	}
 	switch {
 	case e.Mode.IsDir():
-		h.Typeflag, h.Name = tar.TypeDir, e.Name+"/"
+		h.Typeflag = tar.TypeDir
+		h.Name = e.Name + "/"
 		return w.WriteHeader(h)
 	case e.Mode&fs.ModeSymlink != 0:
-		h.Typeflag, h.Linkname = tar.TypeSymlink, e.Link
+		h.Typeflag = tar.TypeSymlink
+		h.Linkname = e.Link
 		return w.WriteHeader(h)
 	case !e.Mode.IsRegular():
 		return fmt.Errorf("mode %v is neither a file, a folder nor a link", e.Mode)
 	}
+
 	h.Typeflag = tar.TypeReg
 	var content io.Reader = bytes.NewReader(e.Content)
 	h.Size = int64(len(e.Content))
@@ -137,11 +147,14 @@ func writeEntry(w *tar.Writer, e Entry) error {
 		if err != nil {
 			return err
 		}
-		content, h.Size = f, info.Size()
+		content = f
+		h.Size = info.Size()
 	}
+
 	if err := w.WriteHeader(h); err != nil {
 		return err
 	}
+
 	_, err := io.Copy(w, content)
 	return err
 }

@@ -17,7 +17,8 @@ import (
 // read returns the headers and contents of a tar by name.
 func read(t *testing.T, r io.Reader) (map[string]*tar.Header, map[string]string) {
 	t.Helper()
-	headers, contents := map[string]*tar.Header{}, map[string]string{}
+	headers := map[string]*tar.Header{}
+	contents := map[string]string{}
 	for tr := tar.NewReader(r); ; {
 		h, err := tr.Next()
 		if errors.Is(err, io.EOF) {
@@ -27,7 +28,8 @@ func read(t *testing.T, r io.Reader) (map[string]*tar.Header, map[string]string)
 		require.NotContains(t, headers, h.Name)
 		b, err := io.ReadAll(tr)
 		require.NoError(t, err)
-		headers[h.Name], contents[h.Name] = h, string(b)
+		headers[h.Name] = h
+		contents[h.Name] = string(b)
 	}
 }
 
@@ -90,6 +92,7 @@ func TestTreeListsWhatIsKept(t *testing.T) {
 	for _, d := range []string{"usr/share/doc/x", "usr/bin"} {
 		require.NoError(t, os.MkdirAll(filepath.Join(root, d), 0o755))
 	}
+
 	require.NoError(t, os.WriteFile(filepath.Join(root, "usr/bin/sh"), []byte("x"), 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(root, "usr/share/doc/x/y"), nil, 0o644))
 	require.NoError(t, os.Symlink("usr/bin", filepath.Join(root, "bin")))
@@ -99,6 +102,7 @@ func TestTreeListsWhatIsKept(t *testing.T) {
 	for _, e := range entries {
 		names = append(names, e.Name)
 	}
+
 	require.Equal(t, []string{"bin", "usr", "usr/bin", "usr/bin/sh", "usr/share"}, names)
 	require.Equal(t, "usr/bin", entries[0].Link)
 	require.Equal(t, filepath.Join(root, "usr/bin/sh"), entries[3].Source)

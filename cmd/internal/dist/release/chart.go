@@ -17,8 +17,10 @@ func (r Release) writeChart([]Build) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load the Helm chart: %w", err)
 	}
+
 	// The templates use appVersion as the default image tag.
-	chart.Metadata.Version, chart.Metadata.AppVersion = r.Version.SemVer(), r.Version.Tag()
+	chart.Metadata.Version = r.Version.SemVer()
+	chart.Metadata.AppVersion = r.Version.Tag()
 	var entries []oci.Entry
 	for _, f := range chart.Raw {
 		content := f.Data
@@ -30,6 +32,7 @@ func (r Release) writeChart([]Build) ([]string, error) {
 		}
 		entries = append(entries, oci.Entry{Name: path.Join(chart.Name(), f.Name), Mode: 0o644, Content: content})
 	}
+
 	file := fmt.Sprintf("%s-%s.tgz", chart.Name(), chart.Metadata.Version)
 	return []string{file}, r.writeTarGz(file, entries)
 }

@@ -27,6 +27,7 @@ func (r Release) WriteImages(builds []Build) ([]string, error) {
 	if len(builds) == 0 {
 		return nil, nil
 	}
+
 	var files []string
 	for _, image := range Images() {
 		index, err := r.buildImage(image, builds)
@@ -48,10 +49,12 @@ func (r Release) buildImage(image string, builds []Build) (v1.ImageIndex, error)
 	if err != nil {
 		return nil, err
 	}
+
 	stage, err := oci.ParseStage(bytes.NewReader(dockerfile), strings.TrimPrefix(image, "mooring-"))
 	if err != nil {
 		return nil, err
 	}
+
 	images := make([]v1.Image, len(builds))
 	for i, b := range builds {
 		images[i], err = stage.Image(b.Arch, b.Bin)

@@ -53,6 +53,7 @@ func (r Release) writeKrew(builds []Build) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var manifest strings.Builder
 	fmt.Fprintf(&manifest, krewHeader, "v"+r.Version.SemVer(), homepage)
 	files := []string{krewFile}

@@ -38,10 +38,12 @@ func (r Registry) transport() (http.RoundTripper, error) {
 	if r.PlainHTTP {
 		return nil, errors.New("specify either REGISTRY_CA or PLAIN_HTTP, not both")
 	}
+
 	pem, err := os.ReadFile(r.CAFile)
 	if err != nil {
 		return nil, fmt.Errorf("read the registry's CA: %w", err)
 	}
+
 	roots, err := x509.SystemCertPool()
 	if err != nil {
 		roots = x509.NewCertPool()
@@ -49,6 +51,7 @@ func (r Registry) transport() (http.RoundTripper, error) {
 	if !roots.AppendCertsFromPEM(pem) {
 		return nil, fmt.Errorf("%s contains no certificate: specify the registry's CA in PEM format", r.CAFile)
 	}
+
 	t := remote.DefaultTransport.(*http.Transport).Clone()
 	t.TLSClientConfig = &tls.Config{RootCAs: roots}
 	return t, nil
@@ -71,7 +74,8 @@ func (r Release) Push(ctx context.Context, registry Registry) ([]string, error) 
 	defer os.RemoveAll(work)
 	// Read everything first, so that a missing archive does not leave half a release in the registry.
 	images := Images()
-	tags, indexes := make([]name.Tag, len(images)), make([]v1.ImageIndex, len(images))
+	tags := make([]name.Tag, len(images))
+	indexes := make([]v1.ImageIndex, len(images))
 	for i, image := range images {
 		tags[i], err = r.imageTag(registry, image)
 		if err != nil {
@@ -122,6 +126,7 @@ func (r Release) readImage(image, dir string) (v1.ImageIndex, error) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, err
 	}
+
 	index, err := oci.ReadArchive(file, r.Version.Tag(), dir)
 	if err != nil {
 		return nil, fmt.Errorf("%w: run make dist again", err)
@@ -135,6 +140,7 @@ func pushError(tag name.Tag, err error) error {
 		return fmt.Errorf("push %s: access denied: run docker login %s, or set DOCKER_CONFIG to a directory "+
 			"whose config.json has credentials that may push: %w", tag, tag.RegistryStr(), err)
 	}
+
 	switch {
 	case errors.As(err, &x509.UnknownAuthorityError{}):
 		return fmt.Errorf("push %s: %w: set REGISTRY_CA to a file with the registry's CA", tag, err)

@@ -39,6 +39,7 @@ func startRegistryWith(t *testing.T, start func(*httptest.Server)) *testRegistry
 	for _, variable := range []string{"HOME", "DOCKER_CONFIG", "XDG_RUNTIME_DIR", "XDG_CONFIG_HOME"} {
 		t.Setenv(variable, t.TempDir())
 	}
+
 	t.Setenv("REGISTRY_AUTH_FILE", "")
 	reg := &testRegistry{}
 	handler := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
@@ -155,6 +156,7 @@ func TestPushTrustsAPrivateCA(t *testing.T) {
 		_, err := r.Push(t.Context(), to)
 		require.ErrorContains(t, err, want)
 	}
+
 	_, err := r.Push(t.Context(), Registry{Path: reg.host, CAFile: ca})
 	require.NoError(t, err)
 }

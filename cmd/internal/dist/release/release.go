@@ -44,6 +44,7 @@ func (r Release) Write(builds []Build) ([]string, error) {
 	if err := os.MkdirAll(r.Dir, 0o755); err != nil {
 		return nil, err
 	}
+
 	var files []string
 	for _, write := range []func([]Build) ([]string, error){r.writePrograms, r.WriteImages, r.writeChart, r.writeKrew} {
 		written, err := write(builds)
@@ -52,6 +53,7 @@ func (r Release) Write(builds []Build) ([]string, error) {
 		}
 		files = append(files, written...)
 	}
+
 	slices.Sort(files)
 	return append(files, checksumsFile), r.writeChecksums(files)
 }
@@ -83,10 +85,12 @@ func (r Release) writePrograms(builds []Build) ([]string, error) {
 		for _, program := range b.Programs() {
 			entries = append(entries, oci.Entry{Name: program, Mode: 0o755, Source: filepath.Join(b.Bin, program)})
 		}
+
 		// kubectl finds the plugin and its shell completion by these names.
 		for _, link := range []string{plugin, "kubectl_complete-mooring"} {
 			entries = append(entries, oci.Entry{Name: link, Mode: fs.ModeSymlink | 0o777, Link: CLI})
 		}
+
 		file := r.Tarball(b.Platform)
 		if err := r.writeTarGz(file, entries); err != nil {
 			return nil, err

@@ -17,23 +17,28 @@ func NewBundle(o Options) (Bundle, error) {
 	if err := o.validate(); err != nil {
 		return Bundle{}, err
 	}
+
 	ca, err := newAuthority(o.Now, o.CALife)
 	if err != nil {
 		return Bundle{}, err
 	}
+
 	agent, err := ca.issue(o.AgentName, x509.ExtKeyUsageServerAuth, o.Now, o.Life)
 	if err != nil {
 		return Bundle{}, err
 	}
+
 	controller, err := ca.issue(o.ControllerName, x509.ExtKeyUsageClientAuth, o.Now, o.Life)
 	if err != nil {
 		return Bundle{}, err
 	}
+
 	agentKey, agentErr := encodeKey(agent.key)
 	controllerKey, controllerErr := encodeKey(controller.key)
 	if err := errors.Join(agentErr, controllerErr); err != nil {
 		return Bundle{}, err
 	}
+
 	return Bundle{
 		CA:        encodeCerts(ca.cert),
 		AgentCert: encodeCerts(agent.cert), AgentKey: agentKey,

@@ -29,6 +29,7 @@ func newAuthority(now time.Time, life time.Duration) (pair, error) {
 	if err != nil {
 		return pair{}, err
 	}
+
 	return sign(&x509.Certificate{
 		SerialNumber: serial,
 		// The serial number gives each CA a distinct name, because clients look up trusted CAs by name.
@@ -48,10 +49,12 @@ func (a pair) issue(name string, usage x509.ExtKeyUsage, now time.Time, life tim
 	if err != nil {
 		return pair{}, err
 	}
+
 	end := now.Add(life)
 	if end.After(a.cert.NotAfter) {
 		end = a.cert.NotAfter
 	}
+
 	return sign(&x509.Certificate{
 		SerialNumber:          serial,
 		Subject:               pkix.Name{CommonName: name, Organization: []string{"Mooring"}},
@@ -71,14 +74,17 @@ func sign(tmpl *x509.Certificate, by *pair) (pair, error) {
 	if err != nil {
 		return pair{}, fmt.Errorf("generate key for %q: %w", tmpl.Subject.CommonName, err)
 	}
+
 	parent := by
 	if parent == nil {
 		parent = &pair{cert: tmpl, key: key}
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, tmpl, parent.cert, key.Public(), parent.key)
 	if err != nil {
 		return pair{}, fmt.Errorf("sign certificate of %q: %w", tmpl.Subject.CommonName, err)
 	}
+
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
 		return pair{}, fmt.Errorf("read back certificate of %q: %w", tmpl.Subject.CommonName, err)
@@ -126,12 +132,14 @@ func decodeCerts(data []byte) ([]*x509.Certificate, error) {
 		if block.Type != "CERTIFICATE" {
 			return nil, fmt.Errorf("contains a %q block instead of a certificate", block.Type)
 		}
+
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
 			return nil, fmt.Errorf("read certificate: %w", err)
 		}
 		out = append(out, c)
 	}
+
 	if len(out) == 0 {
 		return nil, errors.New("contains no certificate")
 	}
@@ -145,14 +153,17 @@ func decodePair(data []byte) (pair, error) {
 	if block == nil || block.Type != "PRIVATE KEY" {
 		return pair{}, errors.New("contains no PKCS #8 private key")
 	}
+
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
 		return pair{}, fmt.Errorf("read key: %w", err)
 	}
+
 	signer, ok := key.(*ecdsa.PrivateKey)
 	if !ok {
 		return pair{}, fmt.Errorf("contains a key of type %T; expected an ECDSA key created by mooringctl certs", key)
 	}
+
 	certs, err := decodeCerts(rest)
 	if err != nil {
 		return pair{}, err

@@ -52,6 +52,7 @@ func Create(dir string, o Options) error {
 	if err := o.validate(); err != nil {
 		return err
 	}
+
 	for _, name := range []string{"ca", "agent", "controller"} {
 		switch _, err := os.Stat(filepath.Join(dir, name)); {
 		case err == nil:
@@ -60,6 +61,7 @@ func Create(dir string, o Options) error {
 			return fmt.Errorf("check for existing certificates: %w", err)
 		}
 	}
+
 	ca, err := newAuthority(o.Now, o.CALife)
 	if err != nil {
 		return err
@@ -73,6 +75,7 @@ func Renew(dir string, o Options) error {
 	if err := o.validate(); err != nil {
 		return err
 	}
+
 	ca, trusted, err := readAuthority(dir)
 	if err != nil {
 		return err
@@ -80,6 +83,7 @@ func Renew(dir string, o Options) error {
 	if o.Now.After(ca.cert.NotAfter) {
 		return fmt.Errorf("the CA in %s expired on %s: create a new one with --new-ca first", dir, ca.cert.NotAfter.Format(time.DateOnly))
 	}
+
 	kept := []*x509.Certificate{ca.cert}
 	for _, c := range trusted {
 		if !c.Equal(ca.cert) && o.Now.Before(c.NotAfter) {
@@ -95,10 +99,12 @@ func NewCA(dir string, o Options) error {
 	if err := o.validate(); err != nil {
 		return err
 	}
+
 	_, trusted, err := readAuthority(dir)
 	if err != nil {
 		return err
 	}
+
 	ca, err := newAuthority(o.Now, o.CALife)
 	if err != nil {
 		return err
@@ -113,6 +119,7 @@ func DropOldCA(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, side := range []string{"agent", "controller"} {
 		c, err := readCerts(filepath.Join(dir, side, certFile))
 		if err != nil {
@@ -131,11 +138,13 @@ func readAuthority(dir string) (pair, []*x509.Certificate, error) {
 	if err != nil {
 		return pair{}, nil, err
 	}
+
 	path := filepath.Join(dir, "ca", caKey)
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return pair{}, nil, fmt.Errorf("read the CA key: %w", err)
 	}
+
 	ca, err := decodePair(data)
 	if err != nil {
 		return pair{}, nil, fmt.Errorf("%s: %w", path, err)
@@ -161,6 +170,7 @@ func writeAll(dir string, trusted []*x509.Certificate, ca pair, o Options) error
 	if err != nil {
 		return err
 	}
+
 	controller, err := ca.issue(o.ControllerName, x509.ExtKeyUsageClientAuth, o.Now, o.Life)
 	if err != nil {
 		return err
@@ -168,6 +178,7 @@ func writeAll(dir string, trusted []*x509.Certificate, ca pair, o Options) error
 	if err := writeTrust(dir, trusted, &ca); err != nil {
 		return err
 	}
+
 	for side, p := range map[string]pair{"agent": agent, "controller": controller} {
 		key, err := encodeKey(p.key)
 		if err != nil {
@@ -196,9 +207,11 @@ func writeTrust(dir string, trusted []*x509.Certificate, ca *pair) error {
 			return err
 		}
 	}
+
 	if ca == nil {
 		return nil
 	}
+
 	key, err := encodeKey(ca.key)
 	if err != nil {
 		return err

@@ -13,7 +13,13 @@ import (
 )
 
 func options() Options {
-	return Options{AgentName: "mooring-agent", ControllerName: "mooring-controller", Life: 48 * time.Hour, CALife: 240 * time.Hour, Now: time.Now()}
+	return Options{
+		AgentName:      "mooring-agent",
+		ControllerName: "mooring-controller",
+		Life:           48 * time.Hour,
+		CALife:         240 * time.Hour,
+		Now:            time.Now(),
+	}
 }
 
 // side is what one side has read from its directory.
@@ -37,7 +43,12 @@ func load(t *testing.T, dir, name string) side {
 // returns what either side says.
 func handshake(t *testing.T, server, client side, name string) (serverErr, clientErr error) {
 	t.Helper()
-	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{server.cert}, ClientCAs: server.trust, ClientAuth: tls.RequireAndVerifyClientCert, MinVersion: tls.VersionTLS13})
+	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{
+		Certificates: []tls.Certificate{server.cert},
+		ClientCAs:    server.trust,
+		ClientAuth:   tls.RequireAndVerifyClientCert,
+		MinVersion:   tls.VersionTLS13,
+	})
 	require.NoError(t, err)
 	defer l.Close()
 	deadline := time.Now().Add(10 * time.Second)
@@ -57,7 +68,8 @@ func handshake(t *testing.T, server, client side, name string) (serverErr, clien
 	require.NoError(t, err)
 	defer c.Close()
 	require.NoError(t, c.SetDeadline(deadline))
-	conn := tls.Client(c, &tls.Config{Certificates: []tls.Certificate{client.cert}, RootCAs: client.trust, ServerName: name, MinVersion: tls.VersionTLS13})
+	conn := tls.Client(c,
+		&tls.Config{Certificates: []tls.Certificate{client.cert}, RootCAs: client.trust, ServerName: name, MinVersion: tls.VersionTLS13})
 
 	clientErr = conn.Handshake()
 	if clientErr != nil {
@@ -77,7 +89,8 @@ func meets(t *testing.T, agent, controller side) {
 func TestAgentAndControllerAcceptOneAnother(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "certs")
 	require.NoError(t, Create(dir, options()))
-	agent, controller := load(t, dir, "agent"), load(t, dir, "controller")
+	agent := load(t, dir, "agent")
+	controller := load(t, dir, "controller")
 	meets(t, agent, controller)
 	require.Equal(t, []string{"mooring-controller"}, controller.cert.Leaf.DNSNames)
 
@@ -123,9 +136,11 @@ func TestCreateRefusesToOverwrite(t *testing.T) {
 func TestRenewedCertificatesMeetTheOldOnes(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, Create(dir, options()))
-	agent, controller := load(t, dir, "agent"), load(t, dir, "controller")
+	agent := load(t, dir, "agent")
+	controller := load(t, dir, "controller")
 	require.NoError(t, Renew(dir, options()))
-	renewedAgent, renewedController := load(t, dir, "agent"), load(t, dir, "controller")
+	renewedAgent := load(t, dir, "agent")
+	renewedController := load(t, dir, "controller")
 	require.NotEqual(t, agent.cert.Leaf.SerialNumber, renewedAgent.cert.Leaf.SerialNumber)
 	require.NotEqual(t, agent.cert.Leaf.PublicKey, renewedAgent.cert.Leaf.PublicKey)
 	meets(t, renewedAgent, controller)
@@ -139,7 +154,8 @@ func TestAnAuthorityIsReplacedInThreeStepsWithoutAGap(t *testing.T) {
 	// must accept one another.
 	type both struct{ agent, controller side }
 	seen := []both{{load(t, dir, "agent"), load(t, dir, "controller")}}
-	require.ErrorContains(t, func() error { require.NoError(t, NewCA(dir, options())); return DropOldCA(dir) }(), "renew the certificates with --renew first")
+	require.ErrorContains(t, func() error { require.NoError(t, NewCA(dir, options())); return DropOldCA(dir) }(),
+		"renew the certificates with --renew first")
 	seen = append(seen, both{load(t, dir, "agent"), load(t, dir, "controller")})
 	require.NoError(t, Renew(dir, options()))
 	seen = append(seen, both{load(t, dir, "agent"), load(t, dir, "controller")})
@@ -150,6 +166,7 @@ func TestAnAuthorityIsReplacedInThreeStepsWithoutAGap(t *testing.T) {
 		meets(t, seen[i-1].agent, seen[i].controller)
 		meets(t, seen[i].agent, seen[i-1].controller)
 	}
+
 	serverErr, clientErr := handshake(t, seen[3].agent, seen[0].controller, "mooring-agent")
 	require.Error(t, serverErr, "the old authority is still trusted")
 	require.Error(t, clientErr, "the old authority still vouches")
@@ -160,7 +177,8 @@ func TestRenewDropsAuthoritiesThatExpired(t *testing.T) {
 	o := options()
 	o.CALife = 72 * time.Hour
 	require.NoError(t, Create(dir, o))
-	o.Now, o.CALife = o.Now.Add(24*time.Hour), 240*time.Hour
+	o.Now = o.Now.Add(24 * time.Hour)
+	o.CALife = 240 * time.Hour
 	require.NoError(t, NewCA(dir, o))
 	o.Now = o.Now.Add(72 * time.Hour)
 	require.NoError(t, Renew(dir, o))
@@ -198,6 +216,7 @@ func TestBadOptionsAndFilesAreRefused(t *testing.T) {
 			require.Empty(t, entries)
 		})
 	}
+
 	for name, damage := range map[string]struct{ file, text, says string }{
 		"a key that is none":       {"ca/ca.key", "garbage", "PKCS #8"},
 		"a bundle that is empty":   {"ca/ca.crt", "", "no certificate"},

@@ -22,6 +22,7 @@ func Secrets(dir, namespace string) ([]corev1.Secret, error) {
 			}
 			data[name] = b
 		}
+
 		out = append(out, corev1.Secret{
 			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
 			ObjectMeta: metav1.ObjectMeta{

@@ -125,10 +125,12 @@ func TestCompatJSONOutput(t *testing.T) {
 			if !assert.NotEmpty(t, stdout, "%s: %v: %s", line, err, stderr) {
 				continue
 			}
+
 			name := path
 			if len(runs) > 1 {
 				name = line
 			}
+
 			facts = append(facts, contract.Shape(t, name+":", []byte(stdout), 2)...)
 			var document struct{ Kind string }
 			require.NoError(t, json.Unmarshal([]byte(stdout), &document))

@@ -65,6 +65,7 @@ func flagCompletions() map[string]completer {
 	for _, k := range specflags.FaultKinds() {
 		faults = append(faults, k.Name)
 	}
+
 	return map[string]completer{
 		"policy":               resourceNames("policies"),
 		"template":             templateNames,
@@ -84,7 +85,8 @@ func registerCompletions(c *plugin.Client, root *cobra.Command) {
 		cmd.ValidArgsFunction = withTimeout(c, o)
 	}
 	completeFlags(c, root, flagCompletions())
-	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]cobra.Completion{"json", "yaml", "name", "wide"}, cobra.ShellCompDirectiveNoFileComp))
+	_ = root.RegisterFlagCompletionFunc("output",
+		cobra.FixedCompletions([]cobra.Completion{"json", "yaml", "name", "wide"}, cobra.ShellCompDirectiveNoFileComp))
 }
 
 func completeFlags(c *plugin.Client, cmd *cobra.Command, all map[string]completer) {
@@ -144,6 +146,7 @@ func resourceNames(what string) completer {
 		if err != nil {
 			return nil
 		}
+
 		s, err := c.Open()
 		if err != nil {
 			return nil
@@ -158,11 +161,13 @@ func resourceNames(what string) completer {
 			}
 			return pods
 		}
+
 		// List only the metadata, because experiments can be large.
 		kind, err := s.GroupVersionKindFor(n.List)
 		if err != nil {
 			return nil
 		}
+
 		var list metav1.PartialObjectMetadataList
 		list.SetGroupVersionKind(kind)
 		if err := s.List(ctx, &list, c.Scope(s)); err != nil {

@@ -19,7 +19,8 @@ import (
 )
 
 func TestShellsCompleteNames(t *testing.T) {
-	c := plugintest.NewCluster(t, interceptor.Funcs{}, append(plugintest.BusyCluster(), append(plugintest.SystemObjects(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "bank"}})...)...)
+	c := plugintest.NewCluster(t, interceptor.Funcs{}, append(plugintest.BusyCluster(),
+		append(plugintest.SystemObjects(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "bank"}})...)...)
 	for args, want := range map[string]string{
 		"describe experiment":              "past slow",
 		"describe instances":               "orders-0 orders-1",
@@ -39,6 +40,7 @@ func TestShellsCompleteNames(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, strings.Fields(want+" :4"), strings.Fields(out), args)
 	}
+
 	tree := commands.New(&plugin.Client{Name: "kubectl mooring"}, "v1")
 	for path := range commands.Completions() {
 		cmd, rest, err := tree.Find(strings.Fields(path))

@@ -53,7 +53,10 @@ users:
 			"--user oidc":   {"Authorization": {"Bearer " + valid}},
 			"--token given": {"Authorization": {"Bearer given"}},
 			"--as dba --as-group a --as-group b --as-uid 7 --as-user-extra scope=x --as-user-extra scope=y": {
-				"Impersonate-User": {"dba"}, "Impersonate-Group": {"a", "b"}, "Impersonate-Uid": {"7"}, "Impersonate-Extra-Scope": {"x", "y"},
+				"Impersonate-User":        {"dba"},
+				"Impersonate-Group":       {"a", "b"},
+				"Impersonate-Uid":         {"7"},
+				"Impersonate-Extra-Scope": {"x", "y"},
 			},
 		} {
 			err := run(command + " " + flags)
@@ -63,6 +66,7 @@ users:
 			}
 		}
 	}
+
 	require.ErrorContains(t, run("chaos halt -s "+server.URL+"/other"), "rejected your credentials")
 	require.Regexp(t, "^/other/", last.Load().URL.Path)
 	require.ErrorContains(t, run("chaos halt --user expired"), "cannot log in: No valid id-token")

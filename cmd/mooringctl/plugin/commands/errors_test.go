@@ -33,21 +33,47 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 		status int
 		says   []string
 	}{
-		"no resources":       {"instances", &meta.NoKindMatchError{GroupKind: schema.GroupKind{Group: v1alpha1.GroupName, Kind: "DatabasePolicy"}}, 1, []string{"kubectl mooring install"}},
-		"may not read":       {"instances", plugintest.Forbidden(v1alpha1.GroupName, "databasepolicies", "list"), 1, []string{"cannot list", "mooring-view"}},
-		"may not break":      {"chaos run --policy orders --fault freeze --duration 5s", plugintest.Forbidden(v1alpha1.GroupName, "chaosexperiments", "create"), 1, []string{"mooring-chaos"}},
-		"may not resize":     {"resize --policy orders --cpu 1", plugintest.Forbidden(v1alpha1.GroupName, "instanceresizes", "create"), 1, []string{"mooring-operator"}},
-		"may not examine":    {"doctor n1", plugintest.Forbidden("", "pods", "list"), 1, []string{"mooring-doctor", "mooring-system"}},
-		"not logged in":      {"instances", apierrors.NewUnauthorized("who"), 1, []string{"log in"}},
-		"may not halt":       {"chaos halt", plugintest.Forbidden(v1alpha1.GroupName, "mooringconfigs", "patch"), 1, []string{"mooring-halt", "ClusterRoleBinding"}},
-		"refused by webhook": {"chaos run --policy orders --fault freeze --duration 5s --name x", errors.New(`admission webhook "webhook.mooring.dev" denied the request: TooManyAffected: 2 of 3`), 1, []string{"2 of 3"}},
-		"refused by schema":  {"chaos run --policy orders --fault freeze --duration 5s --name X_", apierrors.NewInvalid(schema.GroupKind{}, "X_", nil), 2, []string{"X_"}},
-		"slow":               {"instances", context.DeadlineExceeded, 1, []string{"did not respond within 30s"}},
-		"may not read all":   {"instances -A", plugintest.Forbidden(v1alpha1.GroupName, "databasepolicies", "list"), 1, []string{"mooring-view", "ClusterRoleBinding", "-n"}},
-		"interrupted":        {"resize --policy orders --cpu 1", fmt.Errorf("post: %w", context.Canceled), 1, []string{"interrupted", "may have been applied anyway"}},
-		"halt is away":       {"chaos halt", away, 1, []string{"refused; ", "mooringctl fault stop --all"}},
-		"abort is away":      {"chaos abort x", away, 1, []string{"refused; ", "mooringctl fault stop --all"}},
-		"stop is away":       {"chaos workflow abort x", away, 1, []string{"refused; ", "mooringctl fault stop --all"}},
+		"no resources": {
+			"instances", &meta.NoKindMatchError{GroupKind: schema.GroupKind{Group: v1alpha1.GroupName, Kind: "DatabasePolicy"}}, 1,
+			[]string{"kubectl mooring install"},
+		},
+		"may not read": {
+			"instances", plugintest.Forbidden(v1alpha1.GroupName, "databasepolicies", "list"), 1, []string{"cannot list", "mooring-view"},
+		},
+		"may not break": {
+			"chaos run --policy orders --fault freeze --duration 5s",
+			plugintest.Forbidden(v1alpha1.GroupName, "chaosexperiments", "create"), 1, []string{"mooring-chaos"},
+		},
+		"may not resize": {
+			"resize --policy orders --cpu 1", plugintest.Forbidden(v1alpha1.GroupName, "instanceresizes", "create"), 1,
+			[]string{"mooring-operator"},
+		},
+		"may not examine": {"doctor n1", plugintest.Forbidden("", "pods", "list"), 1, []string{"mooring-doctor", "mooring-system"}},
+		"not logged in":   {"instances", apierrors.NewUnauthorized("who"), 1, []string{"log in"}},
+		"may not halt": {
+			"chaos halt", plugintest.Forbidden(v1alpha1.GroupName, "mooringconfigs", "patch"), 1,
+			[]string{"mooring-halt", "ClusterRoleBinding"},
+		},
+		"refused by webhook": {
+			"chaos run --policy orders --fault freeze --duration 5s --name x",
+			errors.New(`admission webhook "webhook.mooring.dev" denied the request: TooManyAffected: 2 of 3`), 1, []string{"2 of 3"},
+		},
+		"refused by schema": {
+			"chaos run --policy orders --fault freeze --duration 5s --name X_", apierrors.NewInvalid(schema.GroupKind{}, "X_", nil), 2,
+			[]string{"X_"},
+		},
+		"slow": {"instances", context.DeadlineExceeded, 1, []string{"did not respond within 30s"}},
+		"may not read all": {
+			"instances -A", plugintest.Forbidden(v1alpha1.GroupName, "databasepolicies", "list"), 1,
+			[]string{"mooring-view", "ClusterRoleBinding", "-n"},
+		},
+		"interrupted": {
+			"resize --policy orders --cpu 1", fmt.Errorf("post: %w", context.Canceled), 1,
+			[]string{"interrupted", "may have been applied anyway"},
+		},
+		"halt is away":  {"chaos halt", away, 1, []string{"refused; ", "mooringctl fault stop --all"}},
+		"abort is away": {"chaos abort x", away, 1, []string{"refused; ", "mooringctl fault stop --all"}},
+		"stop is away":  {"chaos workflow abort x", away, 1, []string{"refused; ", "mooringctl fault stop --all"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := plugintest.NewCluster(t, interceptor.Funcs{
@@ -120,17 +146,22 @@ func rejectAll(ctx context.Context, w client.WithWatch, o client.Object, opts ..
 	if err := w.Create(ctx, o, opts...); err != nil {
 		return err
 	}
+
 	after := o.DeepCopyObject().(client.Object)
 	switch x := after.(type) {
 	case *v1alpha1.ChaosExperiment:
-		x.Status.Phase, x.Status.Conditions = v1alpha1.ExperimentRefused, rejected(v1alpha1.TargetsResolved, rejection)
+		x.Status.Phase = v1alpha1.ExperimentRefused
+		x.Status.Conditions = rejected(v1alpha1.TargetsResolved, rejection)
 	case *v1alpha1.InstanceResize:
-		x.Status.Phase, x.Status.Conditions = v1alpha1.ResizeRefused, rejected(v1alpha1.ResizeAccepted, rejection)
+		x.Status.Phase = v1alpha1.ResizeRefused
+		x.Status.Conditions = rejected(v1alpha1.ResizeAccepted, rejection)
 		x.Status.Targets = []v1alpha1.ResizeTargetStatus{{Pod: "orders-1", State: crdtypes.TargetRefused, Message: rejection}}
 	case *v1alpha1.ChaosWorkflow:
-		x.Status.Phase, x.Status.Conditions = v1alpha1.WorkflowFailed, rejected(v1alpha1.WorkflowComplete, `step "a": `+rejection)
+		x.Status.Phase = v1alpha1.WorkflowFailed
+		x.Status.Conditions = rejected(v1alpha1.WorkflowComplete, `step "a": `+rejection)
 		x.Status.Steps = []v1alpha1.WorkflowStepStatus{{Name: "a", State: "Failed", Message: rejection}}
 	}
+
 	return errors.Join(w.Status().Update(ctx, after), w.Create(ctx, &corev1.Event{
 		ObjectMeta:     metav1.ObjectMeta{Namespace: o.GetNamespace(), GenerateName: "event-"},
 		InvolvedObject: corev1.ObjectReference{UID: o.GetUID()}, Message: rejection,
@@ -138,7 +169,10 @@ func rejectAll(ctx context.Context, w client.WithWatch, o client.Object, opts ..
 }
 
 func TestRejectionIsPrintedOnce(t *testing.T) {
-	const run, resize = "chaos run --name x --policy orders --fault freeze --duration 2s", "resize --name x --policy orders --cpu 2"
+	const (
+		run    = "chaos run --name x --policy orders --fault freeze --duration 2s"
+		resize = "resize --name x --policy orders --cpu 2"
+	)
 	for _, tc := range []struct{ command, describe string }{
 		{run + " --watch", "experiment x"},
 		{run + " --dry-run", ""},
@@ -167,7 +201,8 @@ func TestErrorDoesNotRepeatAReasonPrintedWhilePending(t *testing.T) {
 	var out strings.Builder
 	r := progress.NewReporter(&out, nil)
 	x := plugintest.Experiment("x")
-	x.Status.Phase, x.Status.Conditions = v1alpha1.ExperimentPending, rejected(v1alpha1.TargetsResolved, rejection)
+	x.Status.Phase = v1alpha1.ExperimentPending
+	x.Status.Conditions = rejected(v1alpha1.TargetsResolved, rejection)
 	r.Experiment(x)
 	x.Status.Phase = v1alpha1.ExperimentRefused
 	r.ExpectError(resources.ExperimentError(x))
@@ -179,9 +214,10 @@ func TestErrorDoesNotRepeatAReasonPrintedWhilePending(t *testing.T) {
 }
 
 func TestUnreachableAPIServerIsReportedOnce(t *testing.T) {
-	c := plugintest.NewCluster(t, interceptor.Funcs{List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
-		return &url.Error{Op: "Get", Err: errors.New("connection refused")}
-	}})
+	c := plugintest.NewCluster(t,
+		interceptor.Funcs{List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
+			return &url.Error{Op: "Get", Err: errors.New("connection refused")}
+		}})
 	for _, args := range [][]string{{"status"}, {"doctor", "n1"}} {
 		_, _, err := c.Run(t.Context(), args...)
 		require.Equal(t, 1, plugintest.ExitStatus(err))
@@ -194,17 +230,25 @@ func TestFieldUnknownToTheClusterIsAnError(t *testing.T) {
 	objects := []client.Object{
 		&v1alpha1.MooringConfig{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName}},
 		&v1alpha1.ChaosExperiment{ObjectMeta: meta, Status: v1alpha1.ChaosExperimentStatus{Phase: v1alpha1.ExperimentActive}},
-		&v1alpha1.ChaosWorkflow{ObjectMeta: meta, Spec: v1alpha1.ChaosWorkflowSpec{Steps: []v1alpha1.WorkflowStep{{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}}}},
+		&v1alpha1.ChaosWorkflow{
+			ObjectMeta: meta,
+			Spec: v1alpha1.ChaosWorkflowSpec{
+				Steps: []v1alpha1.WorkflowStep{{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}},
+			},
+		},
 	}
 	for says, refuses := range map[string]bool{"unknown field": true, "was not changed": false} {
 		// As API servers do whose definitions lack the field; old ones leave it out all the same.
-		hooks := interceptor.Funcs{Patch: func(_ context.Context, _ client.WithWatch, _ client.Object, _ client.Patch, opts ...client.PatchOption) error {
+		hooks := interceptor.Funcs{Patch: func(_ context.Context, _ client.WithWatch, _ client.Object, _ client.Patch,
+			opts ...client.PatchOption) error {
 			if refuses && (&client.PatchOptions{}).ApplyOptions(opts).AsPatchOptions().FieldValidation == metav1.FieldValidationStrict {
 				return apierrors.NewBadRequest("strict decoding error: unknown field")
 			}
 			return nil
 		}}
-		for _, args := range [][]string{{"chaos", "abort", "x"}, {"chaos", "workflow", "abort", "x"}, {"chaos", "workflow", "approve", "x", "look"}, {"chaos", "halt"}} {
+		for _, args := range [][]string{
+			{"chaos", "abort", "x"}, {"chaos", "workflow", "abort", "x"}, {"chaos", "workflow", "approve", "x", "look"}, {"chaos", "halt"},
+		} {
 			out, _, err := plugintest.NewCluster(t, hooks, objects...).Run(t.Context(), args...)
 			require.ErrorContains(t, err, says, "%v", args)
 			require.Empty(t, out, "%v", args)
@@ -214,18 +258,22 @@ func TestFieldUnknownToTheClusterIsAnError(t *testing.T) {
 
 // TestUnprocessedAbortIsAnError is at night, with an API server and no controller.
 func TestUnprocessedAbortIsAnError(t *testing.T) {
-	for _, args := range [][]string{{"chaos", "abort", "live"}, {"chaos", "abort", "live", "--watch"}, {"chaos", "workflow", "abort", "live"}} {
+	for _, args := range [][]string{
+		{"chaos", "abort", "live"}, {"chaos", "abort", "live", "--watch"}, {"chaos", "workflow", "abort", "live"},
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			x := plugintest.Experiment("live")
 			x.Status.Phase = v1alpha1.ExperimentActive
 			w := &v1alpha1.ChaosWorkflow{ObjectMeta: x.ObjectMeta}
-			c := plugintest.NewCluster(t, interceptor.Funcs{Patch: func(ctx context.Context, w client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
-				if err := w.Patch(ctx, o, p, opts...); err != nil {
-					return err
-				}
-				o.SetGeneration(o.GetGeneration() + 1) // as the API server does
-				return w.Update(ctx, o)
-			}}, x, w)
+			c := plugintest.NewCluster(t,
+				interceptor.Funcs{Patch: func(ctx context.Context, w client.WithWatch, o client.Object, p client.Patch,
+					opts ...client.PatchOption) error {
+					if err := w.Patch(ctx, o, p, opts...); err != nil {
+						return err
+					}
+					o.SetGeneration(o.GetGeneration() + 1) // as the API server does
+					return w.Update(ctx, o)
+				}}, x, w)
 			out, _, err := c.Run(t.Context(), args...)
 			require.Regexp(t, "abort requested for (experiment|workflow) live", out)
 			require.Equal(t, 3, plugintest.ExitStatus(err), "%v", err)

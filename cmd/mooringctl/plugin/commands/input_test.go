@@ -65,7 +65,8 @@ func TestCommandsAcceptAnUnquotedDecimal(t *testing.T) {
 
 func TestFlagsBecomeTheSpec(t *testing.T) {
 	c := plugintest.NewCluster(t, interceptor.Funcs{})
-	_, _, err := c.Run(t.Context(), "chaos", "run", "--name", "x", "--policy", "orders", "--role", "replica", "--pods", "a,b", "--count", "50%", "--fault", "net-delay",
+	_, _, err := c.Run(t.Context(), "chaos", "run", "--name", "x", "--policy", "orders", "--role", "replica", "--pods", "a,b", "--count",
+		"50%", "--fault", "net-delay",
 		"--set", "delay=300ms", "--set", "jitter=10ms", "--duration", "20s", "--resume", "--continue", "-n", "bank")
 	require.NoError(t, err)
 	var x v1alpha1.ChaosExperiment

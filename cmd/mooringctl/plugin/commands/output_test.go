@@ -38,41 +38,74 @@ func leaves(cmd *cobra.Command) (paths []string) {
 }
 
 func TestEveryCommandHasJSONAndNothingElseForPrograms(t *testing.T) {
-	drill := &v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "drill"}, Spec: v1alpha1.ChaosWorkflowSpec{Steps: []v1alpha1.WorkflowStep{
-		{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}},
-	}}}
+	drill := &v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "drill"},
+		Spec: v1alpha1.ChaosWorkflowSpec{Steps: []v1alpha1.WorkflowStep{
+			{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}},
+		}}}
 	drill.Status.Phase = v1alpha1.WorkflowWaiting
 	done := drill.DeepCopy()
-	done.Name, done.Status.Phase, done.Status.Report = "done", v1alpha1.WorkflowSucceeded, "done-report"
+	done.Name = "done"
+	done.Status.Phase = v1alpha1.WorkflowSucceeded
+	done.Status.Report = "done-report"
 	data, err := report.NewDrill(done, time.Now(), nil).Pack(document.WriteWorkflow)
 	require.NoError(t, err)
 	practised := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "done-report"}, BinaryData: data}
 	args := map[string]string{
-		"status": "-A", "get": "instances", "describe": "experiment slow", "wait": "experiment past", "plan": "../../../../deploy/examples/slow-replica.yaml",
-		"adopt":     "--apply",
-		"explain":   "../../../../deploy/examples/payday-drill.yaml",
-		"install":   "--registry registry.example.com/mooring --dry-run",
-		"instances": "", "advise": "", "capacity": "", "doctor": "n1", "resize": "../../../../deploy/examples/instanceresize.yaml",
-		"top": "--interval 2ms", "sessions": "", "incidents": "", "diagnose": "", "inspect": "", "query-plan": "orders-0 0123456789abcdef",
-		"records":        "",
-		"index-plan":     "",
-		"login":          "orders --dry-run",
-		"numa":           "",
-		"pin":            "orders-0 --dry-run",
-		"unpin":          "orders-0 --dry-run",
-		"resize approve": "grow orders-0", "resize suspend": "grow", "resize resume": "grow", "resize abort": "grow",
-		"chaos run": "../../../../deploy/examples/slow-replica.yaml --watch", "chaos list": "", "chaos abort": "slow", "chaos report": "lag", "chaos compare": "lag lag", "chaos halt": "--off",
-		"compare":      "",
-		"chaos import": "-f ../../importer/testdata/mesh-delay.yaml --policy orders", "chaos templates": "primary-frozen", "chaos rerun": "past",
-		"chaos workflow run": "../../../../deploy/examples/payday-drill.yaml", "chaos workflow list": "", "chaos workflow watch": "done", "chaos workflow approve": "drill look", "chaos workflow abort": "drill", "chaos workflow report": "done",
+		"status":                 "-A",
+		"get":                    "instances",
+		"describe":               "experiment slow",
+		"wait":                   "experiment past",
+		"plan":                   "../../../../deploy/examples/slow-replica.yaml",
+		"adopt":                  "--apply",
+		"explain":                "../../../../deploy/examples/payday-drill.yaml",
+		"install":                "--registry registry.example.com/mooring --dry-run",
+		"instances":              "",
+		"advise":                 "",
+		"capacity":               "",
+		"doctor":                 "n1",
+		"resize":                 "../../../../deploy/examples/instanceresize.yaml",
+		"top":                    "--interval 2ms",
+		"sessions":               "",
+		"incidents":              "",
+		"diagnose":               "",
+		"inspect":                "",
+		"query-plan":             "orders-0 0123456789abcdef",
+		"records":                "",
+		"index-plan":             "",
+		"login":                  "orders --dry-run",
+		"numa":                   "",
+		"pin":                    "orders-0 --dry-run",
+		"unpin":                  "orders-0 --dry-run",
+		"resize approve":         "grow orders-0",
+		"resize suspend":         "grow",
+		"resize resume":          "grow",
+		"resize abort":           "grow",
+		"chaos run":              "../../../../deploy/examples/slow-replica.yaml --watch",
+		"chaos list":             "",
+		"chaos abort":            "slow",
+		"chaos report":           "lag",
+		"chaos compare":          "lag lag",
+		"chaos halt":             "--off",
+		"compare":                "",
+		"chaos import":           "-f ../../importer/testdata/mesh-delay.yaml --policy orders",
+		"chaos templates":        "primary-frozen",
+		"chaos rerun":            "past",
+		"chaos workflow run":     "../../../../deploy/examples/payday-drill.yaml",
+		"chaos workflow list":    "",
+		"chaos workflow watch":   "done",
+		"chaos workflow approve": "drill look",
+		"chaos workflow abort":   "drill",
+		"chaos workflow report":  "done",
 	}
 	for _, path := range leaves(commands.New(&plugin.Client{Name: "kubectl mooring"}, "v1")) {
 		if path == "uninstall" || path == "ui" {
 			continue // it has no result to print and rejects -o
 		}
+
 		t.Run(path, func(t *testing.T) {
 			require.Contains(t, args, path, "a command without -o json?")
-			objects := append(plugintest.BusyCluster(), append(plugintest.SystemObjects(), append(plugintest.Scenarios(t), append(plugintest.ExperimentWithReport(t, "lag", 0.5), drill, done, practised)...)...)...)
+			objects := append(plugintest.BusyCluster(), append(plugintest.SystemObjects(),
+				append(plugintest.Scenarios(t), append(plugintest.ExperimentWithReport(t, "lag", 0.5), drill, done, practised)...)...)...)
 			c := plugintest.NewCluster(t, finishImmediately(), objects...)
 			c.Metrics.Text = plugintest.MetricsPage
 			out, _, err := c.Run(t.Context(), append(strings.Fields(path+" "+args[path]), "-o", "json")...)
@@ -94,10 +127,12 @@ func finishImmediately() interceptor.Funcs {
 			r.Status.Phase = v1alpha1.ResizeDryRun
 			return w.Status().Update(ctx, r)
 		}
+
 		x, ok := o.DeepCopyObject().(*v1alpha1.ChaosExperiment)
 		if !ok {
 			return nil
 		}
+
 		x.Status.Phase = v1alpha1.ExperimentRecovered
 		if x.Spec.DryRun {
 			x.Status.Phase = v1alpha1.ExperimentDryRun

@@ -113,12 +113,16 @@ func selectOutput(c *plugin.Client, cmd *cobra.Command, args []string) error {
 	if c.Format == "csv" && cmd.Name() == "records" {
 		return nil
 	}
+
 	switch c.Format {
 	case "", "wide":
 	case "json", "yaml", "name":
-		c.Document, c.Out = c.Out, c.ErrOut
+		c.Document = c.Out
+		c.Out = c.ErrOut
 	case reports.FormatJUnit:
-		c.Document, c.Out, c.Encode = c.Out, c.ErrOut, reports.EncodeJUnit
+		c.Document = c.Out
+		c.Out = c.ErrOut
+		c.Encode = reports.EncodeJUnit
 		return checkJUnit(cmd, args)
 	default:
 		return fmt.Errorf("invalid --output %q: use json, yaml, name or wide", c.Format)

@@ -54,8 +54,11 @@ func NewCluster(t *testing.T, hooks interceptor.Funcs, objects ...client.Object)
 	scheme, err := plugin.NewScheme()
 	require.NoError(t, err)
 	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithInterceptorFuncs(hooks).
-		WithStatusSubresource(&v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.ChaosWorkflow{}, &v1alpha1.InstanceResize{}).
-		WithIndex(&corev1.Event{}, "involvedObject.uid", func(o client.Object) []string { return []string{string(o.(*corev1.Event).InvolvedObject.UID)} }).Build()
+		WithStatusSubresource(&v1alpha1.DatabasePolicy{}, &v1alpha1.ChaosExperiment{}, &v1alpha1.ChaosWorkflow{},
+			&v1alpha1.InstanceResize{}).
+		WithIndex(&corev1.Event{}, "involvedObject.uid", func(o client.Object) []string {
+			return []string{string(o.(*corev1.Event).InvolvedObject.UID)}
+		}).Build()
 	return &Cluster{WithWatch: c, Diagnose: func(v1alpha1.DiagnosticQuerySpec) query.Reply { return query.Reply{} }}
 }
 
@@ -115,6 +118,7 @@ func (c *Cluster) Run(ctx context.Context, args ...string) (stdout, stderr strin
 	if pods == nil {
 		pods = c.Metrics
 	}
+
 	cmd.Connect = func(*plugin.Client) (*plugin.Session, error) {
 		return &plugin.Session{WithWatch: c, Pods: pods, Namespace: "shop"}, c.ConnectErr
 	}

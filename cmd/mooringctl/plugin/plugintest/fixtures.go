@@ -66,10 +66,15 @@ func MeasuredDrill(t *testing.T, lost *v1alpha1.LostCommits) (*v1alpha1.ChaosExp
 	ended := metav1.NewMicroTime(began.Add(9 * time.Second))
 	x := Experiment("drill")
 	x.Spec.Canary = &v1alpha1.Canary{Service: "orders-rw", Objectives: &v1alpha1.Objectives{MaxLostCommits: new(int64(0))}}
-	x.Status = ExperimentStatus(v1alpha1.ExperimentRecovered, v1alpha1.ChaosTargetStatus{Pod: "orders-0", Cluster: "orders", Hits: 1, StartedAt: &began})
-	x.Status.StartedAt, x.Status.EndedAt, x.Status.Report = &began, &ended, "drill-report"
+	x.Status = ExperimentStatus(v1alpha1.ExperimentRecovered,
+		v1alpha1.ChaosTargetStatus{Pod: "orders-0", Cluster: "orders", Hits: 1, StartedAt: &began})
+	x.Status.StartedAt = &began
+	x.Status.EndedAt = &ended
+	x.Status.Report = "drill-report"
 	x.Status.Canary = &v1alpha1.CanaryStatus{
-		Phase: v1alpha1.CanaryCompleted, LostCommits: lost, Downtime: &v1alpha1.WriteDowntime{Total: metav1.Duration{Duration: 9 * time.Second}},
+		Phase:       v1alpha1.CanaryCompleted,
+		LostCommits: lost,
+		Downtime:    &v1alpha1.WriteDowntime{Total: metav1.Duration{Duration: 9 * time.Second}},
 		Timeline: []v1alpha1.FailoverEvent{
 			{Step: v1alpha1.StepFault, Time: began}, {Step: v1alpha1.StepPromotion, Time: ended, Pod: "orders-1", Evidence: "<a>\x1b[2J"},
 		},
@@ -85,18 +90,29 @@ func MeasuredDrill(t *testing.T, lost *v1alpha1.LostCommits) (*v1alpha1.ChaosExp
 func ExperimentWithReport(t *testing.T, name string, p99 float64) []client.Object {
 	t.Helper()
 	began := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	from, to := metav1.NewMicroTime(began), metav1.NewMicroTime(began.Add(time.Minute))
+	from := metav1.NewMicroTime(began)
+	to := metav1.NewMicroTime(began.Add(time.Minute))
 	x := &v1alpha1.ChaosExperiment{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name},
 		Status: v1alpha1.ChaosExperimentStatus{
-			Phase: v1alpha1.ExperimentRecovered, Fault: "net-delay\x1b[2J delay=50ms", StartedAt: &from, EndedAt: &to, Hits: 7, Report: name + "-report",
-			Targets: []v1alpha1.ChaosTargetStatus{{Pod: "orders-1", Node: "n1", Cluster: "orders", Hits: 7, State: v1alpha1.ChaosEnded, StartedAt: &from, EndedAt: &to}},
+			Phase:     v1alpha1.ExperimentRecovered,
+			Fault:     "net-delay\x1b[2J delay=50ms",
+			StartedAt: &from,
+			EndedAt:   &to,
+			Hits:      7,
+			Report:    name + "-report",
+			Targets: []v1alpha1.ChaosTargetStatus{
+				{Pod: "orders-1", Node: "n1", Cluster: "orders", Hits: 7, State: v1alpha1.ChaosEnded, StartedAt: &from, EndedAt: &to},
+			},
 		},
 	}
 	r := report.New(x, began.Add(2*time.Minute), nil, func(*v1alpha1.ChaosTargetStatus) report.Memory {
 		m := report.Memory{Begin: began.Add(-time.Hour)}
 		for i := -12; i < 12; i++ {
-			s := measure.Measured{Start: began.Add(time.Duration(i) * 10 * time.Second), Step: measure.Step{Seconds: 10, Figures: measure.Figures{measure.Rate: 100, measure.P99: 0.01}}}
+			s := measure.Measured{
+				Start: began.Add(time.Duration(i) * 10 * time.Second),
+				Step:  measure.Step{Seconds: 10, Figures: measure.Figures{measure.Rate: 100, measure.P99: 0.01}},
+			}
 			if i >= 0 && i < 7 {
 				s.Figures[measure.P99] = p99
 			}
@@ -120,7 +136,11 @@ var DeployDir = func() string {
 func Experiment(name string) *v1alpha1.ChaosExperiment {
 	return &v1alpha1.ChaosExperiment{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name},
-		Spec:       v1alpha1.ChaosExperimentSpec{Target: v1alpha1.ChaosTarget{Policy: "orders"}, Fault: v1alpha1.Fault{Freeze: &v1alpha1.Freeze{}}, Duration: metav1.Duration{Duration: time.Second}},
+		Spec: v1alpha1.ChaosExperimentSpec{
+			Target:   v1alpha1.ChaosTarget{Policy: "orders"},
+			Fault:    v1alpha1.Fault{Freeze: &v1alpha1.Freeze{}},
+			Duration: metav1.Duration{Duration: time.Second},
+		},
 	}
 }
 
@@ -132,10 +152,12 @@ func Controller(t *testing.T, statuses ...v1alpha1.ChaosExperimentStatus) interc
 		if err := w.Create(ctx, o, opts...); err != nil {
 			return err
 		}
+
 		x, ok := o.DeepCopyObject().(*v1alpha1.ChaosExperiment)
 		if !ok {
 			return nil
 		}
+
 		go func() {
 			for _, s := range statuses {
 				x.Status = s
@@ -157,19 +179,25 @@ func ExperimentStatus(phase v1alpha1.ExperimentPhase, targets ...v1alpha1.ChaosT
 func BusyCluster() []client.Object {
 	until := metav1.NewMicroTime(time.Now().Add(30 * time.Second))
 	slow := Experiment("slow")
-	slow.UID, slow.Labels = "u1", map[string]string{"drill": "friday"}
-	slow.Status = ExperimentStatus(v1alpha1.ExperimentActive, v1alpha1.ChaosTargetStatus{Pod: "orders-1", Node: "n2", State: v1alpha1.ChaosActive, Deadline: &until})
+	slow.UID = "u1"
+	slow.Labels = map[string]string{"drill": "friday"}
+	slow.Status = ExperimentStatus(v1alpha1.ExperimentActive,
+		v1alpha1.ChaosTargetStatus{Pod: "orders-1", Node: "n2", State: v1alpha1.ChaosActive, Deadline: &until})
 	slow.Status.Fault = "net-delay delay=300ms"
 	past := Experiment("past")
 	past.Status = ExperimentStatus(v1alpha1.ExperimentRecovered, v1alpha1.ChaosTargetStatus{Pod: "orders-0", State: v1alpha1.ChaosEnded})
 	grow := &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "grow"}}
 	grow.Spec.Resources.CPU = new(resource.MustParse("2"))
-	grow.Status = v1alpha1.InstanceResizeStatus{Phase: v1alpha1.ResizeRunning, Targets: []v1alpha1.ResizeTargetStatus{{Pod: "orders-0", State: crdtypes.TargetResizing}}}
+	grow.Status = v1alpha1.InstanceResizeStatus{
+		Phase:   v1alpha1.ResizeRunning,
+		Targets: []v1alpha1.ResizeTargetStatus{{Pod: "orders-0", State: crdtypes.TargetResizing}},
+	}
 	p := Policy()
 	p.Spec.Selector.MatchLabels = map[string]string{"app": "orders"}
 	for i := range p.Status.Instances {
 		p.Status.Instances[i].Container = "pg"
 	}
+
 	pod := func(name, role string) *corev1.Pod {
 		return &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Labels: map[string]string{"app": "orders", "role": role}},
@@ -179,10 +207,23 @@ func BusyCluster() []client.Object {
 		}
 	}
 	resized := pod("orders-0", "primary")
-	resized.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "pg", Resources: &corev1.ResourceRequirements{Limits: corev1.ResourceList{"cpu": resource.MustParse("2")}}}}
+	resized.Status.ContainerStatuses = []corev1.ContainerStatus{
+		{Name: "pg", Resources: &corev1.ResourceRequirements{Limits: corev1.ResourceList{"cpu": resource.MustParse("2")}}},
+	}
 	return []client.Object{p, slow, past, grow, resized, pod("orders-1", "replica"),
-		&corev1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "e1"}, InvolvedObject: corev1.ObjectReference{UID: "u1"}, Type: "Warning", Reason: "Slow", Message: "the agent took long"},
-		&corev1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "e2"}, InvolvedObject: corev1.ObjectReference{UID: "u2"}, Reason: "Else", Message: "of another object"},
+		&corev1.Event{
+			ObjectMeta:     metav1.ObjectMeta{Namespace: "shop", Name: "e1"},
+			InvolvedObject: corev1.ObjectReference{UID: "u1"},
+			Type:           "Warning",
+			Reason:         "Slow",
+			Message:        "the agent took long",
+		},
+		&corev1.Event{
+			ObjectMeta:     metav1.ObjectMeta{Namespace: "shop", Name: "e2"},
+			InvolvedObject: corev1.ObjectReference{UID: "u2"},
+			Reason:         "Else",
+			Message:        "of another object",
+		},
 	}
 }
 
@@ -204,7 +245,9 @@ func Policy() *v1alpha1.DatabasePolicy {
 				{Pod: "orders-0", Node: "n1", Role: "primary", Cluster: "orders", NUMANode: &one, Ready: true},
 				{Pod: "orders-1", Node: "n2", Role: "replica", Cluster: "orders", Message: "no agent\nis ready on n2"},
 			},
-			Conditions: []metav1.Condition{{Type: "Applied", Status: metav1.ConditionFalse, Reason: "AgentMissing", Message: "1 of 2 pods has no agent"}},
+			Conditions: []metav1.Condition{
+				{Type: "Applied", Status: metav1.ConditionFalse, Reason: "AgentMissing", Message: "1 of 2 pods has no agent"},
+			},
 		},
 	}
 }
@@ -212,30 +255,53 @@ func Policy() *v1alpha1.DatabasePolicy {
 // AgentPod returns the agent pod of a node.
 func AgentPod(node string, ready bool) *corev1.Pod {
 	p := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: "mooring-agent-" + node, Labels: map[string]string{system.NameLabel: system.AgentName}},
-		Spec:       corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "agent", Image: "reg:5000/mooring-agent:v0.2.0"}}},
-		Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "mooring-system",
+			Name:      "mooring-agent-" + node,
+			Labels:    map[string]string{system.NameLabel: system.AgentName},
+		},
+		Spec:   corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "agent", Image: "reg:5000/mooring-agent:v0.2.0"}}},
+		Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
 	}
 	if !ready {
 		p.Status.Conditions[0].Status = corev1.ConditionFalse
-		p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 4, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff", Message: "back-off"}}}}
+		p.Status.ContainerStatuses = []corev1.ContainerStatus{
+			{
+				RestartCount: 4,
+				State: corev1.ContainerState{
+					Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff", Message: "back-off"},
+				},
+			},
+		}
 	}
 	return p
 }
 
 // SystemObjects returns a ready and an unready agent, their DaemonSet and the controller's Lease.
 func SystemObjects() []client.Object {
-	holder, life := "mooring-controller-a", int32(15)
+	holder := "mooring-controller-a"
+	life := int32(15)
 	return []client.Object{
 		AgentPod("n1", true), AgentPod("n2", false),
-		&appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: system.AgentName}, Status: appsv1.DaemonSetStatus{DesiredNumberScheduled: 3}},
-		&coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: system.ControllerName}, Spec: coordinationv1.LeaseSpec{HolderIdentity: &holder, LeaseDurationSeconds: &life, RenewTime: &metav1.MicroTime{Time: time.Now()}}},
+		&appsv1.DaemonSet{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: system.AgentName},
+			Status:     appsv1.DaemonSetStatus{DesiredNumberScheduled: 3},
+		},
+		&coordinationv1.Lease{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: system.ControllerName},
+			Spec: coordinationv1.LeaseSpec{
+				HolderIdentity:       &holder,
+				LeaseDurationSeconds: &life,
+				RenewTime:            &metav1.MicroTime{Time: time.Now()},
+			},
+		},
 	}
 }
 
 // Forbidden returns the API server's error for a missing permission.
 func Forbidden(group, resource, verb string) error {
-	return apierrors.NewForbidden(schema.GroupResource{Group: group, Resource: resource}, "", errors.New(`User "eve" cannot `+verb+` resource "`+resource+`"`))
+	return apierrors.NewForbidden(schema.GroupResource{Group: group, Resource: resource}, "",
+		errors.New(`User "eve" cannot `+verb+` resource "`+resource+`"`))
 }
 
 // MetricsPage contains the metrics of an agent with several problems.

@@ -19,7 +19,10 @@ func (r *Reporter) ExpectError(err error) {
 }
 
 // ReferTo makes the reporter print reference in place of any message that is part of text.
-func (r *Reporter) ReferTo(text, reference string) { r.elsewhere, r.reference = text, reference }
+func (r *Reporter) ReferTo(text, reference string) {
+	r.elsewhere = text
+	r.reference = reference
+}
 
 // printMessage prints a subject and its message, unless that repeats the last line with the same key.
 func (r *Reporter) printMessage(about, subject, message string) {
@@ -28,6 +31,7 @@ func (r *Reporter) printMessage(about, subject, message string) {
 		r.print(about, subject)
 		return
 	}
+
 	line := screen.OneLine(subject + ": " + message)
 	if r.lastLine[about] == line {
 		return

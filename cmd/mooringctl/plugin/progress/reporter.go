@@ -54,7 +54,8 @@ func (r *Reporter) Conditions(all []metav1.Condition) {
 
 // WithBar returns a progress bar, with a client and a reporter that print above it on a terminal.
 func WithBar(c *plugin.Client) (*plugin.Client, *Reporter, *screen.Bar) {
-	r, bar := NewReporter(c.Out, c.Now), screen.NewBar(c.Out)
+	r := NewReporter(c.Out, c.Now)
+	bar := screen.NewBar(c.Out)
 	r.out = bar
 	if bar.Terminal() {
 		above := *c

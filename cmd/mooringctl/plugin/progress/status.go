@@ -40,13 +40,15 @@ func PrintStatus(c *plugin.Client, r *Reporter, o client.Object) {
 		r.Conditions(x.Status.Conditions)
 	case *v1alpha1.NodePool:
 		for i, m := range x.Status.Moves {
-			message := fmt.Sprintf("%s on %s %s from NUMA node %d to %d: %s", m.Instance, m.Node, strings.ToLower(string(m.State)), m.From, m.To, cmp.Or(m.Message, latencyImpact(&m)))
+			message := fmt.Sprintf("%s on %s %s from NUMA node %d to %d: %s", m.Instance, m.Node, strings.ToLower(string(m.State)), m.From,
+				m.To, cmp.Or(m.Message, latencyImpact(&m)))
 			r.print(fmt.Sprint("move ", i), strings.TrimSuffix(message, ": "))
 		}
 		r.Conditions(x.Status.Conditions)
 	default:
 		r.Conditions(resources.Conditions(o))
 	}
+
 	if len(r.lastLine) == 0 {
 		fmt.Fprintf(c.Out, "no controller has processed this resource yet; run `%s status` to check the controller\n", c.Name)
 	}
@@ -63,6 +65,7 @@ func latencyImpact(m *v1alpha1.PoolMove) string {
 			parts = append(parts, string(p.took)+" "+p.when)
 		}
 	}
+
 	if len(parts) == 0 {
 		return ""
 	}
@@ -79,12 +82,14 @@ func (r *Reporter) Experiment(x *v1alpha1.ChaosExperiment) {
 		if t.Reason != "" {
 			what += ", " + t.Reason
 		}
+
 		r.printMessage("target "+t.Pod, what, t.Message)
 		if t.Hits > 0 && t.State == v1alpha1.ChaosActive {
 			r.print("effect "+t.Pod, t.Pod+" is affected: the kernel applied the fault")
 		}
 		if len(t.OtherPods) > 0 {
-			r.print("other pods "+t.Pod, fmt.Sprintf("other pods on %s that lose their unflushed writes: %s", t.Node, strings.Join(t.OtherPods, ", ")))
+			r.print("other pods "+t.Pod,
+				fmt.Sprintf("other pods on %s that lose their unflushed writes: %s", t.Node, strings.Join(t.OtherPods, ", ")))
 		}
 		if x.Spec.DryRun {
 			for i, line := range t.Changes {
@@ -92,12 +97,15 @@ func (r *Reporter) Experiment(x *v1alpha1.ChaosExperiment) {
 			}
 		}
 	}
+
 	for _, m := range x.Status.Metrics {
 		r.print("metric "+m.Name, fmt.Sprintf("monitoring %s: must be %s", m.Name, m.Limit))
 	}
+
 	for _, g := range x.Status.Guards {
 		r.print("guard "+g.Pod+string(g.Figure), fmt.Sprintf("monitoring %s: %s, limit %s for %s", g.Pod, g.Figure, g.Limit, g.For))
 	}
+
 	r.Conditions(x.Status.Conditions)
 	if p := resources.ExperimentPhase(x); x.Status.Phase != "" {
 		r.print("phase", "phase "+string(p))

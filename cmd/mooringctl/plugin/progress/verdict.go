@@ -56,7 +56,8 @@ func AwaitVerdict(ctx context.Context, c *plugin.Client, s *plugin.Session, x *v
 func verdictError(x *v1alpha1.ChaosExperiment) error {
 	stored := resources.Verdict(x)
 	if x.Spec.Canary != nil && stored.Canary == "" {
-		return plugin.Failf("the verdict of experiment %s has no canary result: run `kubectl mooring install` to upgrade the controller", x.Name)
+		return plugin.Failf(
+			"the verdict of experiment %s has no canary result: run `kubectl mooring install` to upgrade the controller", x.Name)
 	}
 
 	err := plugin.Conclude(report.Judge(x))

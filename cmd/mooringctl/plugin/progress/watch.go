@@ -76,6 +76,7 @@ func (f *Watcher[T]) run(ctx context.Context, c *plugin.Client) error {
 		case err != nil && !quiet:
 			fmt.Fprintf(c.ErrOut, "cannot reach the API server (%v); retrying\n", err)
 		}
+
 		// Warn once per outage. A watch that ends normally is reopened silently.
 		quiet = err != nil
 		select {

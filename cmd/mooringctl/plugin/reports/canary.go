@@ -14,13 +14,15 @@ import (
 
 // CanaryOf returns the canary's final result, or nil if there is none yet.
 func CanaryOf(x *v1alpha1.ChaosExperiment) *report.Canary {
-	v, s := x.Status.Verdict, x.Status.Canary
+	v := x.Status.Verdict
+	s := x.Status.Canary
 	if x.Status.EndedAt == nil || v == nil && (s == nil || s.Phase == v1alpha1.CanaryWriting) {
 		return nil
 	}
 	c := report.CanaryOf(x)
 	if c != nil && v != nil && v.Canary != "" { // the verdict is final, even if the canary reported later
-		c.Result, c.Objectives = v.Canary, v.Objectives
+		c.Result = v.Canary
+		c.Objectives = v.Objectives
 	}
 	return c
 }
@@ -30,12 +32,14 @@ func PrintCanary(out io.Writer, c *report.Canary) {
 	if c == nil {
 		return
 	}
+
 	for _, s := range c.Sections() {
 		fmt.Fprintf(out, "\n%s:\n", screen.OneLine(s.Title))
 		t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 		if len(s.Head) > 0 {
 			fmt.Fprintf(t, "  %s\n", strings.ToUpper(strings.Join(s.Head, "\t")))
 		}
+
 		for _, cells := range s.Rows {
 			for i, cell := range cells {
 				cells[i] = cmp.Or(screen.OneLine(cell), "-")

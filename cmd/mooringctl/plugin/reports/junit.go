@@ -66,7 +66,8 @@ const (
 func newSuite(namespace, name string, started, ended time.Time) junitSuite {
 	s := junitSuite{Name: namespace + "/" + name}
 	if !started.IsZero() && !ended.IsZero() {
-		s.Timestamp, s.Seconds = started.UTC().Format("2006-01-02T15:04:05"), fmt.Sprintf("%.3f", ended.Sub(started).Seconds())
+		s.Timestamp = started.UTC().Format("2006-01-02T15:04:05")
+		s.Seconds = fmt.Sprintf("%.3f", ended.Sub(started).Seconds())
 	}
 	return s
 }
@@ -77,13 +78,18 @@ func (s *junitSuite) add(name string, result testResult, message string) {
 	case testPassed:
 		c.Output = m.Message
 	case testFailed:
-		c.Failure, s.Failures = m, s.Failures+1
+		c.Failure = m
+		s.Failures = s.Failures + 1
 	case testUnknown:
-		c.Error, s.Errors = m, s.Errors+1
+		c.Error = m
+		s.Errors = s.Errors + 1
 	case testSkipped:
-		c.Skipped, s.Skipped = m, s.Skipped+1
+		s.Skipped = s.Skipped + 1
+		c.Skipped = m
 	}
-	s.Cases, s.Tests = append(s.Cases, c), s.Tests+1
+
+	s.Cases = append(s.Cases, c)
+	s.Tests = s.Tests + 1
 }
 
 // addPhase checks that the fault ran as specified.
@@ -112,6 +118,7 @@ func (s *junitSuite) addVerdict(v v1alpha1.ExperimentVerdict, canary bool) {
 	if v.SplitBrain {
 		s.add("split brain", testFailed, v.Message)
 	}
+
 	ofObjectives := map[v1alpha1.ObjectiveResult]testResult{v1alpha1.ObjectiveMet: testPassed, v1alpha1.ObjectiveMissed: testFailed}
 	for _, o := range v.Objectives {
 		result, known := ofObjectives[o.Result]
@@ -131,12 +138,17 @@ func (s *junitSuite) addMeasurements(c *report.Canary) {
 func experimentSuite(x *v1alpha1.ChaosExperiment) junitSuite {
 	var started, ended time.Time
 	if x.Status.StartedAt != nil && x.Status.EndedAt != nil {
-		started, ended = x.Status.StartedAt.Time, x.Status.EndedAt.Time
+		started = x.Status.StartedAt.Time
+		ended = x.Status.EndedAt.Time
 	}
-	s, phase, message := newSuite(x.Namespace, x.Name, started, ended), resources.ExperimentPhase(x), x.Status.Fault
+
+	s := newSuite(x.Namespace, x.Name, started, ended)
+	phase := resources.ExperimentPhase(x)
+	message := x.Status.Fault
 	if phase != v1alpha1.ExperimentRecovered {
 		message = resources.ExperimentMessage(x)
 	}
+
 	s.addPhase(phase, message, resources.CutShort(x), report.Interrupted(x))
 	if !x.Spec.DryRun {
 		s.addVerdict(resources.Verdict(x), x.Spec.Canary != nil)
@@ -164,6 +176,7 @@ func WorkflowSuites(d *report.Drill) []junitSuite {
 		if !known {
 			r = testFailed
 		}
+
 		steps.add("step "+step.Name, r, cmp.Or(step.Text, step.Does))
 		for _, e := range step.Experiments {
 			s := newSuite(d.Namespace, e.Name, e.Began, e.Ended)
@@ -174,6 +187,7 @@ func WorkflowSuites(d *report.Drill) []junitSuite {
 			experiments = append(experiments, s)
 		}
 	}
+
 	if d.Phase != string(v1alpha1.WorkflowSucceeded) {
 		steps.add("workflow", testFailed, d.Phase+": "+d.Text)
 	}
@@ -189,6 +203,7 @@ func EncodeJUnit(out io.Writer, v any) error {
 			objects = append(objects, item.Object)
 		}
 	}
+
 	var suites []junitSuite
 	for _, o := range objects {
 		if x, ok := o.(*v1alpha1.ChaosExperiment); ok {
@@ -220,6 +235,7 @@ func SaveJUnit(c *plugin.Client, of, file string, suites ...junitSuite) error {
 	} else if err := os.WriteFile(file, []byte(text.String()), 0o644); err != nil {
 		return plugin.Failf("write report: %w", err)
 	}
+
 	if slices.ContainsFunc(suites, func(s junitSuite) bool { return s.Failures+s.Errors > 0 }) {
 		return plugin.Failf("%s did not pass: see the JUnit report", of)
 	}

@@ -63,9 +63,11 @@ func Save(c *plugin.Client, of string, data map[string][]byte, key, file string)
 		}
 		return nil
 	}
+
 	if err := os.WriteFile(file, text, 0o644); err != nil {
 		return plugin.Failf("write report: %w", err)
 	}
+
 	fmt.Fprintf(c.Out, "saved the report of %s to %s\n", of, file)
 	return nil
 }

@@ -105,9 +105,11 @@ func ExperimentMessage(x *v1alpha1.ChaosExperiment) string {
 		}
 		return ""
 	}
+
 	if c := meta.FindStatusCondition(x.Status.Conditions, v1alpha1.TargetsResolved); c != nil && c.Status == metav1.ConditionUnknown {
 		return c.Message // suspended, or waiting for spec.startAt
 	}
+
 	for _, kind := range []string{v1alpha1.SteadyState, v1alpha1.WithinBlastRadius} {
 		if c := meta.FindStatusCondition(x.Status.Conditions, kind); c != nil && c.Status == metav1.ConditionFalse {
 			return c.Reason + ": " + c.Message
@@ -116,6 +118,7 @@ func ExperimentMessage(x *v1alpha1.ChaosExperiment) string {
 	if short := CutShort(x); short != "" && x.Status.Phase == v1alpha1.ExperimentAborted {
 		return "cut short: " + short
 	}
+
 	for _, t := range x.Status.Targets {
 		if t.Message != "" {
 			return t.Pod + ": " + t.Message
@@ -140,6 +143,7 @@ func ExperimentError(x *v1alpha1.ChaosExperiment, want ...v1alpha1.ExperimentPha
 	} else if len(want) == 0 {
 		want = append(want, v1alpha1.ExperimentRecovered)
 	}
+
 	if !slices.Contains(want, x.Status.Phase) {
 		return plugin.Failf("experiment %s ended as %s: %s", x.Name, x.Status.Phase, ExperimentMessage(x))
 	}

@@ -16,6 +16,7 @@ func PrintTable(c *plugin.Client, n Type, all []client.Object) error {
 	if c.Format != "wide" {
 		head = head[:len(head)-n.wideColumns]
 	}
+
 	t := screen.Table(c.Out, head...)
 	for _, o := range all {
 		screen.Row(t, n.Row(c, o)[:len(head)]...)

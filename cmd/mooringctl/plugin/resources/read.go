@@ -25,10 +25,12 @@ func List(ctx context.Context, c *plugin.Client, s *plugin.Session, n Type, how 
 	if err := s.List(ctx, n.List, how...); err != nil {
 		return nil, c.APIError("list "+n.Names[0], err)
 	}
+
 	found, err := meta.ExtractList(n.List)
 	if err != nil {
 		return nil, fmt.Errorf("read list: %w", err)
 	}
+
 	all := make([]client.Object, len(found))
 	for i := range found {
 		all[i] = found[i].(client.Object)
@@ -36,6 +38,7 @@ func List(ctx context.Context, c *plugin.Client, s *plugin.Session, n Type, how 
 			return nil, err
 		}
 	}
+
 	slices.SortFunc(all, func(a, b client.Object) int {
 		age := 0
 		if n.RunsOnce {
@@ -51,6 +54,7 @@ func GetAll(ctx context.Context, c *plugin.Client, s *plugin.Session, n Type, na
 	if c.AllNamespaces && !n.ClusterScoped {
 		return nil, plugin.Invalidf("a name cannot be combined with -A: specify the namespace with -n")
 	}
+
 	var all []client.Object
 	var errs []error
 	for _, name := range names {

@@ -9,8 +9,10 @@ import (
 )
 
 func resizeRow(c *plugin.Client, r *v1alpha1.InstanceResize) []any {
-	return []any{r.Namespace, r.Name, r.Spec.Target.Policy, screen.Quantity(r.Spec.Resources.CPU), screen.MemoryQuantity(r.Spec.Resources.Memory),
-		cmp.Or(r.Status.Phase, v1alpha1.ResizePending), r.Status.Progress, screen.Age(c.Now(), r.CreationTimestamp.Time), firstFalseCondition(r.Status.Conditions), r.Status.Percent, r.Status.Next, r.Status.RequestedBy}
+	return []any{r.Namespace, r.Name, r.Spec.Target.Policy, screen.Quantity(r.Spec.Resources.CPU),
+		screen.MemoryQuantity(r.Spec.Resources.Memory),
+		cmp.Or(r.Status.Phase, v1alpha1.ResizePending), r.Status.Progress, screen.Age(c.Now(), r.CreationTimestamp.Time),
+		firstFalseCondition(r.Status.Conditions), r.Status.Percent, r.Status.Next, r.Status.RequestedBy}
 }
 
 // ResizeFinished reports whether the resize is in a final phase.

@@ -42,39 +42,60 @@ func Types() []Type {
 	return []Type{
 		{Names: []string{"instances", "in", "pod", "instance"}}, // -o name calls them pods
 		{
-			Names:  []string{"databasepolicies", "databasepolicy", "dbp", "policies", "policy"},
-			Object: &v1alpha1.DatabasePolicy{}, List: &v1alpha1.DatabasePolicyList{},
-			Columns: []string{"NAMESPACE", "POLICY", "ENGINE", "MATCHED", "READY", "HEALTH", "MESSAGE", "GRADE", "NUMA", "AGE"}, wideColumns: 3,
+			Names:       []string{"databasepolicies", "databasepolicy", "dbp", "policies", "policy"},
+			Object:      &v1alpha1.DatabasePolicy{},
+			List:        &v1alpha1.DatabasePolicyList{},
+			Columns:     []string{"NAMESPACE", "POLICY", "ENGINE", "MATCHED", "READY", "HEALTH", "MESSAGE", "GRADE", "NUMA", "AGE"},
+			wideColumns: 3,
 			Row: rowOf(func(c *plugin.Client, p *v1alpha1.DatabasePolicy) []any {
 				return []any{p.Namespace, p.Name, p.Spec.Engine, p.Status.Matched, p.Status.Ready, p.Status.Health,
 					firstFalseCondition(p.Status.Conditions), p.Spec.Grade, p.Spec.NUMA, screen.Age(c.Now(), p.CreationTimestamp.Time)}
 			}),
 		},
 		{
-			Names:  []string{"chaosexperiments", "chaosexperiment", "chaos", "experiments", "experiment"},
-			Object: &v1alpha1.ChaosExperiment{}, List: &v1alpha1.ChaosExperimentList{}, RunsOnce: true,
-			Columns: []string{"NAMESPACE", "EXPERIMENT", "FAULT", "POLICY", "TARGETS", "PHASE", "VERDICT", "ENDS", "HITS", "AGE", "MESSAGE", "RTO", "RPO", "REPORT", "REQUESTED BY"}, wideColumns: 4,
-			Row: rowOf(experimentRow),
+			Names:    []string{"chaosexperiments", "chaosexperiment", "chaos", "experiments", "experiment"},
+			Object:   &v1alpha1.ChaosExperiment{},
+			List:     &v1alpha1.ChaosExperimentList{},
+			RunsOnce: true,
+			Columns: []string{
+				"NAMESPACE", "EXPERIMENT", "FAULT", "POLICY", "TARGETS", "PHASE", "VERDICT", "ENDS", "HITS", "AGE", "MESSAGE", "RTO", "RPO",
+				"REPORT", "REQUESTED BY",
+			},
+			wideColumns: 4,
+			Row:         rowOf(experimentRow),
 		},
 		{
-			Names:  []string{"instanceresizes", "instanceresize", "irz", "resizes", "resize"},
-			Object: &v1alpha1.InstanceResize{}, List: &v1alpha1.InstanceResizeList{}, RunsOnce: true,
-			Columns: []string{"NAMESPACE", "RESIZE", "POLICY", "CPU", "MEMORY", "PHASE", "DONE", "AGE", "MESSAGE", "%", "AWAITING APPROVAL", "REQUESTED BY"}, wideColumns: 3,
-			Row: rowOf(resizeRow),
+			Names:    []string{"instanceresizes", "instanceresize", "irz", "resizes", "resize"},
+			Object:   &v1alpha1.InstanceResize{},
+			List:     &v1alpha1.InstanceResizeList{},
+			RunsOnce: true,
+			Columns: []string{
+				"NAMESPACE", "RESIZE", "POLICY", "CPU", "MEMORY", "PHASE", "DONE", "AGE", "MESSAGE", "%", "AWAITING APPROVAL",
+				"REQUESTED BY",
+			},
+			wideColumns: 3,
+			Row:         rowOf(resizeRow),
 		},
 		{
 			Names:  []string{"chaosworkflows", "chaosworkflow", "chaoswf", "workflows", "workflow"},
 			Object: &v1alpha1.ChaosWorkflow{}, List: &v1alpha1.ChaosWorkflowList{}, RunsOnce: true,
 			Columns: []string{"NAMESPACE", "WORKFLOW", "PHASE", "PROGRESS", "AGE", "MESSAGE", "REPORT", "REQUESTED BY"}, wideColumns: 2,
 			Row: rowOf(func(c *plugin.Client, w *v1alpha1.ChaosWorkflow) []any {
-				return []any{w.Namespace, w.Name, w.Status.Phase, w.Status.Progress, screen.Age(c.Now(), w.CreationTimestamp.Time), WorkflowMessage(w), w.Status.Report, w.Status.RequestedBy}
+				return []any{
+					w.Namespace, w.Name, w.Status.Phase, w.Status.Progress, screen.Age(c.Now(), w.CreationTimestamp.Time),
+					WorkflowMessage(w), w.Status.Report, w.Status.RequestedBy,
+				}
 			}),
 		},
 		{
 			Names:  []string{"chaosschedules", "chaosschedule", "drill", "schedules", "schedule"},
-			Object: &v1alpha1.ChaosSchedule{}, List: &v1alpha1.ChaosScheduleList{},
-			Columns: []string{"NAMESPACE", "SCHEDULE", "WHEN", "TIME ZONE", "LAST", "NEXT", "MESSAGE", "LAST EXPERIMENT", "REQUESTED BY"}, wideColumns: 2,
-			Row: rowOf(scheduleRow),
+			Object: &v1alpha1.ChaosSchedule{},
+			List:   &v1alpha1.ChaosScheduleList{},
+			Columns: []string{
+				"NAMESPACE", "SCHEDULE", "WHEN", "TIME ZONE", "LAST", "NEXT", "MESSAGE", "LAST EXPERIMENT", "REQUESTED BY",
+			},
+			wideColumns: 2,
+			Row:         rowOf(scheduleRow),
 		},
 		{
 			Names:  []string{"chaostemplates", "chaostemplate", "chaostpl", "templates", "template"},
@@ -82,16 +103,28 @@ func Types() []Type {
 			Columns: []string{"NAMESPACE", "TEMPLATE", "FAULT", "DURATION", "HYPOTHESIS"},
 			Row: rowOf(func(_ *plugin.Client, x *v1alpha1.ChaosTemplate) []any {
 				k, _ := specflags.KindOf(x.Spec.Experiment.Fault) // an unknown fault is printed as a dash
-				return []any{cmp.Or(x.Namespace, "(built-in)"), x.Name, k.Name, units.ExactDuration(x.Spec.Experiment.Duration.Duration), x.Spec.Proves}
+				return []any{
+					cmp.Or(x.Namespace, "(built-in)"), x.Name, k.Name, units.ExactDuration(x.Spec.Experiment.Duration.Duration),
+					x.Spec.Proves,
+				}
 			}),
 		},
 		{
-			Names:  []string{"nodepools", "nodepool", "npool", "pools", "pool"},
-			Object: &v1alpha1.NodePool{}, List: &v1alpha1.NodePoolList{}, ClusterScoped: true,
-			Columns: []string{"POOL", "DENSITY", "NODES", "APPLIED", "CPU %", "MEMORY %", "YELLOW", "RED", "MESSAGE", "REBALANCE", "PROPOSED MOVES", "AGE"}, wideColumns: 3,
+			Names:         []string{"nodepools", "nodepool", "npool", "pools", "pool"},
+			Object:        &v1alpha1.NodePool{},
+			List:          &v1alpha1.NodePoolList{},
+			ClusterScoped: true,
+			Columns: []string{
+				"POOL", "DENSITY", "NODES", "APPLIED", "CPU %", "MEMORY %", "YELLOW", "RED", "MESSAGE", "REBALANCE",
+				"PROPOSED MOVES", "AGE",
+			},
+			wideColumns: 3,
 			Row: rowOf(func(c *plugin.Client, x *v1alpha1.NodePool) []any {
 				st := &x.Status
-				return []any{x.Name, x.Spec.Density, st.Nodes, st.Applied, st.CPUPercent, st.MemoryPercent, st.Levels.Yellow, st.Levels.Red, firstFalseCondition(st.Conditions), x.Spec.Rebalance, st.Proposed, screen.Age(c.Now(), x.CreationTimestamp.Time)}
+				return []any{
+					x.Name, x.Spec.Density, st.Nodes, st.Applied, st.CPUPercent, st.MemoryPercent, st.Levels.Yellow, st.Levels.Red,
+					firstFalseCondition(st.Conditions), x.Spec.Rebalance, st.Proposed, screen.Age(c.Now(), x.CreationTimestamp.Time),
+				}
 			}),
 		},
 		{
@@ -143,6 +176,7 @@ func ParseArgs(args []string) (Type, []string, error) {
 	if err != nil || !slash {
 		return n, args[1:], err
 	}
+
 	names := []string{first}
 	for _, a := range args[1:] {
 		what, name, slash := strings.Cut(a, "/")

@@ -36,6 +36,7 @@ func ParseFault(name string, set []string) (v1alpha1.Fault, error) {
 		}
 		return f, fmt.Errorf("unknown fault %q: use one of %s", name, strings.Join(known, ", "))
 	}
+
 	err = SetParams(&f, k, set, func(p chaos.Param) bool { return p.Required })
 	return f, err
 }
@@ -52,6 +53,7 @@ func SetParams(f *v1alpha1.Fault, k chaos.Kind, set []string, needed func(chaos.
 		if given[key] {
 			return fmt.Errorf("--set specifies %q twice", key)
 		}
+
 		given[key] = true
 		if err := faultspec.Set(f, key, value); errors.Is(err, faultspec.ErrUnknownParam) {
 			return fmt.Errorf("--set %q: %s has no such parameter", s, k.Name)
@@ -59,6 +61,7 @@ func SetParams(f *v1alpha1.Fault, k chaos.Kind, set []string, needed func(chaos.
 			return fmt.Errorf("--set %q: %w", s, err)
 		}
 	}
+
 	for _, p := range k.Params {
 		if needed(p) && !given[p.Name] {
 			return fmt.Errorf("%s requires %s: %s", k.Name, ExampleOf(p), p.Help)
@@ -73,10 +76,12 @@ func ExampleOf(p chaos.Param) string { return screen.SetFlag(p.Name, p.Example) 
 // FaultsHelp lists the names of the faults for --help.
 func FaultsHelp() string {
 	const width = 100
-	text, line := "Faults (for the parameters of one, use --fault FAULT --help):\n", " "
+	text := "Faults (for the parameters of one, use --fault FAULT --help):\n"
+	line := " "
 	for _, k := range FaultKinds() {
 		if len(line)+len(k.Name) >= width {
-			text, line = text+line+"\n", " "
+			text = text + line + "\n"
+			line = " "
 		}
 		line += " " + k.Name
 	}
@@ -90,6 +95,7 @@ func FaultHelp(name string) string {
 	if !ok || err != nil {
 		return ""
 	}
+
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s\n", k.Name, k.Help)
 	for _, p := range k.Params {
@@ -99,6 +105,7 @@ func FaultHelp(name string) string {
 		}
 		fmt.Fprintf(&b, "  %s  %s (%s)\n", ExampleOf(p), p.Help, note)
 	}
+
 	if faultspec.Traffic(&f) != nil {
 		b.WriteString("  " + strings.Join(PeersHelp(), "\n  ") + "\n")
 	}

@@ -27,6 +27,7 @@ func TestEveryFaultOfTheAgentCanBeAskedForWithItsExamples(t *testing.T) {
 			missing = append(missing, k.Name)
 		}
 	}
+
 	require.Equal(t, []string{"service-stop"}, missing, "a fault that is not for hosts alone has no place in the API or in package faults")
 	for _, k := range FaultKinds() {
 		var set []string

@@ -27,6 +27,7 @@ func ParseSoak(length time.Duration, guards []string) (*crdtypes.Soak, error) {
 	case length <= 0:
 		return nil, nil
 	}
+
 	s := &crdtypes.Soak{Duration: crdtypes.DurationOf(length)}
 	for _, text := range guards {
 		g, err := faultspec.ParseGuard(text)

@@ -25,17 +25,23 @@ func TestNetworkGuardFlags(t *testing.T) {
 		_, err = ParseSoak(time.Minute, []string{text})
 		require.ErrorContains(t, err, "only in experiments")
 	}
+
 	_, err := faultspec.ParseGuard("max-resets=1%")
 	require.ErrorContains(t, err, `"1%" is not a whole number per second`)
 }
 
 func TestGuardsAsFlags(t *testing.T) {
-	rate, delay, long := intstr.FromString("50%"), crdtypes.Duration("10s"), crdtypes.Duration("30s")
+	rate := intstr.FromString("50%")
+	delay := crdtypes.Duration("10s")
+	long := crdtypes.Duration("30s")
 	for text, want := range map[string]v1alpha1.Guard{
-		"max-p99=300%":                      {Of: v1alpha1.GuardOthers, GuardLimit: crdtypes.GuardLimit{MaxP99: "300%"}},
-		"max-errors=1%,of=targets":          {Of: v1alpha1.GuardTargets, GuardLimit: crdtypes.GuardLimit{MaxErrors: "1%"}},
-		"min-rate=50%,for=30s,of=others":    {Of: v1alpha1.GuardOthers, GuardLimit: crdtypes.GuardLimit{MinRate: &rate, For: &long}},
-		"for=30s,max-replication-delay=10s": {Of: v1alpha1.GuardOthers, GuardLimit: crdtypes.GuardLimit{MaxReplicationDelay: &delay, For: &long}},
+		"max-p99=300%":                   {Of: v1alpha1.GuardOthers, GuardLimit: crdtypes.GuardLimit{MaxP99: "300%"}},
+		"max-errors=1%,of=targets":       {Of: v1alpha1.GuardTargets, GuardLimit: crdtypes.GuardLimit{MaxErrors: "1%"}},
+		"min-rate=50%,for=30s,of=others": {Of: v1alpha1.GuardOthers, GuardLimit: crdtypes.GuardLimit{MinRate: &rate, For: &long}},
+		"for=30s,max-replication-delay=10s": {
+			Of:         v1alpha1.GuardOthers,
+			GuardLimit: crdtypes.GuardLimit{MaxReplicationDelay: &delay, For: &long},
+		},
 	} {
 		g, err := faultspec.ParseGuard(text)
 		require.NoError(t, err)

@@ -67,6 +67,7 @@ func slimPod(pod *corev1.Pod) *corev1.Pod {
 	for _, x := range pod.Spec.Containers {
 		slim.Spec.Containers = append(slim.Spec.Containers, corev1.Container{Name: x.Name, Resources: x.Resources})
 	}
+
 	for _, x := range pod.Status.ContainerStatuses {
 		slim.Status.ContainerStatuses = append(slim.Status.ContainerStatuses,
 			corev1.ContainerStatus{Name: x.Name, Resources: x.Resources})
@@ -86,6 +87,7 @@ func FindServers(ctx context.Context, c *plugin.Client, s *plugin.Session, pods 
 	if len(byNode) == 0 {
 		return
 	}
+
 	const fallback = "databases are recognized only by their labels"
 	whole := ctx
 	ctx, cancel := c.WithTimeout(ctx)
@@ -98,12 +100,14 @@ func FindServers(ctx context.Context, c *plugin.Client, s *plugin.Session, pods 
 		fmt.Fprintf(c.ErrOut, "%s: %v\n", fallback, c.APIError("list pods of "+c.SystemNamespace, err))
 		return
 	}
+
 	agents := map[string]*corev1.Pod{}
 	for i := range list {
 		if old := agents[list[i].Spec.NodeName]; old == nil || old.CreationTimestamp.Before(&list[i].CreationTimestamp) {
 			agents[list[i].Spec.NodeName] = &list[i]
 		}
 	}
+
 	nodes := slices.Sorted(maps.Keys(byNode))
 	errs := make([]error, len(nodes))
 	var scans errgroup.Group
@@ -117,6 +121,7 @@ func FindServers(ctx context.Context, c *plugin.Client, s *plugin.Session, pods 
 			return nil
 		})
 	}
+
 	_ = scans.Wait() // errs has the errors
 	if i := slices.IndexFunc(errs, apierrors.IsForbidden); i >= 0 {
 		if !askController(whole, c, s, pods) {
@@ -124,6 +129,7 @@ func FindServers(ctx context.Context, c *plugin.Client, s *plugin.Session, pods 
 		}
 		return
 	}
+
 	var unread []string
 	for i, node := range nodes {
 		if errs[i] != nil {
@@ -144,6 +150,7 @@ func scanNode(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *c
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	f, err := ReadMetricsAt(ctx, c, s, agent, "metrics/instances", "mooring_unresolved", "mooring_instance_info")
 	if err != nil {
 		return err
@@ -151,6 +158,7 @@ func scanNode(ctx context.Context, c *plugin.Client, s *plugin.Session, agent *c
 	if _, scanned := f.Value("mooring_unresolved"); !scanned {
 		return plugin.Failf("agent %s has not finished its first scan", agent.Name)
 	}
+
 	for _, pod := range pods {
 		pod.Scanned = true
 		for _, m := range f["mooring_instance_info"].GetMetric() {

@@ -33,17 +33,22 @@ func ReadMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, agent
 func ReadMetricsAt(
 	ctx context.Context, c *plugin.Client, s *plugin.Session, agent *corev1.Pod, path string, prefixes ...string,
 ) (Metrics, error) {
-	program, port := "agent", metricsPort
+	program := "agent"
+	port := metricsPort
 	if agent.Labels[NameLabel] == ControllerName {
-		program, port = "controller", controllerPort
+		program = "controller"
+		port = controllerPort
 	}
+
 	data, err := read(ctx, c, s, agent, port, path, prefixes)
 	switch {
 	case apierrors.IsServiceUnavailable(err), apierrors.IsInternalError(err):
-		return nil, plugin.Failf("%s %s on node %q is not responding on port %s: %w; see `kubectl -n %s logs %s`", program, agent.Name, agent.Spec.NodeName, port, err, c.SystemNamespace, agent.Name)
+		return nil, plugin.Failf("%s %s on node %q is not responding on port %s: %w; see `kubectl -n %s logs %s`", program, agent.Name,
+			agent.Spec.NodeName, port, err, c.SystemNamespace, agent.Name)
 	case err != nil:
 		return nil, c.APIError("read metrics of "+agent.Name, err)
 	}
+
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	m, err := parser.TextToMetricFamilies(bytes.NewReader(data))
 	if err != nil {

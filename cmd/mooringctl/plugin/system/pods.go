@@ -38,8 +38,10 @@ func Agents(ctx context.Context, c *plugin.Client, s *plugin.Session) (map[strin
 		return nil, c.APIError("list pods of "+c.SystemNamespace, err)
 	}
 	if len(pods) == 0 {
-		return nil, plugin.Failf("no agents found in namespace %q: check that Mooring is installed there, or set --system-namespace", c.SystemNamespace)
+		return nil, plugin.Failf("no agents found in namespace %q: check that Mooring is installed there, or set --system-namespace",
+			c.SystemNamespace)
 	}
+
 	agents := map[string]*corev1.Pod{}
 	for i := range pods {
 		node := cmp.Or(pods[i].Spec.NodeName, "(unscheduled "+pods[i].Name+")")

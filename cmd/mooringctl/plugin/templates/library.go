@@ -22,6 +22,7 @@ func Library() ([]client.Object, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list built-in templates: %w", err)
 	}
+
 	var all []client.Object
 	for _, path := range paths {
 		if path == "scenarios/kustomization.yaml" {
@@ -60,6 +61,8 @@ func List(ctx context.Context, c *plugin.Client, s *plugin.Session) ([]client.Ob
 	}
 	builtin, err := Library()
 	return append(stored, slices.DeleteFunc(builtin, func(t client.Object) bool {
-		return slices.ContainsFunc(stored, func(o client.Object) bool { return o.GetNamespace() == s.Namespace && o.GetName() == t.GetName() })
+		return slices.ContainsFunc(stored, func(o client.Object) bool {
+			return o.GetNamespace() == s.Namespace && o.GetName() == t.GetName()
+		})
 	})...), err
 }

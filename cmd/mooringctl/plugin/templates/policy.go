@@ -114,7 +114,8 @@ func checkEntries(ctx context.Context, c *plugin.Client, s *plugin.Session, poli
 func (f *ForPolicy) Print(c *plugin.Client) error {
 	table := screen.Table(c.Out, "CAN RUN", "CATEGORY", "TEMPLATE", "FAULT", "NEEDS --set", "HYPOTHESIS OR OBSTACLE")
 	for _, entry := range f.Templates {
-		screen.Row(table, entry.Runnable, entry.Category, entry.Name, entry.Fault, strings.Join(entry.Ask, ","), cmp.Or(entry.Reason, entry.Proves))
+		screen.Row(table, entry.Runnable, entry.Category, entry.Name, entry.Fault, strings.Join(entry.Ask, ","),
+			cmp.Or(entry.Reason, entry.Proves))
 	}
 	if err := table.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)

@@ -31,10 +31,12 @@ func Get(ctx context.Context, c *plugin.Client, s *plugin.Session, name string) 
 	if t, err := Builtin(c, name); !errors.Is(err, plugin.ErrNotFound) {
 		return t, err
 	}
+
 	all, err := List(ctx, c, s)
 	if err != nil {
 		return nil, err
 	}
+
 	var names []string
 	for _, t := range all {
 		names = append(names, t.GetName())
@@ -54,7 +56,9 @@ func GetInstalled(ctx context.Context, c *plugin.Client, s *plugin.Session, name
 
 // Experiment builds an experiment from a template. set must contain every parameter for which needed returns
 // true.
-func Experiment(t *v1alpha1.ChaosTemplate, policy string, set []string, needed func(chaos.Param) bool) (v1alpha1.ChaosExperimentSpec, error) {
+func Experiment(
+	t *v1alpha1.ChaosTemplate, policy string, set []string, needed func(chaos.Param) bool,
+) (v1alpha1.ChaosExperimentSpec, error) {
 	x := t.Experiment(policy)
 	k, err := specflags.KindOf(x.Fault)
 	if err != nil {
@@ -72,6 +76,7 @@ func Print(c *plugin.Client, t *v1alpha1.ChaosTemplate) error {
 	if err != nil {
 		return fmt.Errorf("print: %w", err)
 	}
+
 	PrintGuidance(c, &t.Spec.Guidance)
 	fmt.Fprintf(c.Out, "\nExperiment:\n  %s\n", strings.ReplaceAll(strings.TrimSpace(string(does)), "\n", "\n  "))
 	run := fmt.Sprintf("%s chaos run -n %s --template %s --policy POLICY", c.Name, cmp.Or(t.Namespace, c.Namespace, "NAMESPACE"), t.Name)
@@ -84,11 +89,13 @@ func Print(c *plugin.Client, t *v1alpha1.ChaosTemplate) error {
 		}
 		more = append(more, fmt.Sprintf("  %s  %s", specflags.ExampleOf(p), p.Help))
 	}
+
 	if faultspec.Traffic(&t.Spec.Experiment.Fault) != nil {
 		for _, h := range specflags.PeersHelp() {
 			more = append(more, "  "+h)
 		}
 	}
+
 	fmt.Fprintf(c.Out, "\nTo run it:\n  %s\n", run)
 	if len(more) > 0 {
 		fmt.Fprintf(c.Out, "\nTo change the fault:\n%s\n", strings.Join(more, "\n"))
@@ -98,7 +105,8 @@ func Print(c *plugin.Client, t *v1alpha1.ChaosTemplate) error {
 
 // PrintGuidance prints the hypothesis, expected result and emergency steps of a template.
 func PrintGuidance(c *plugin.Client, g *v1alpha1.Guidance) {
-	fmt.Fprintf(c.Out, "\nHypothesis:\n  %s\n\nExpected result:\n  %s\n\nEmergency steps:\n", screen.OneLine(g.Proves), screen.OneLine(g.Expect))
+	fmt.Fprintf(c.Out, "\nHypothesis:\n  %s\n\nExpected result:\n  %s\n\nEmergency steps:\n", screen.OneLine(g.Proves),
+		screen.OneLine(g.Expect))
 	for i, step := range g.Emergency {
 		fmt.Fprintf(c.Out, "  %d. %s\n", i+1, screen.OneLine(step))
 	}

@@ -33,6 +33,7 @@ func (d *suite) accuracy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for _, part := range []struct {
 		title   string
 		fault   bed.Fault
@@ -45,15 +46,28 @@ func (d *suite) accuracy(ctx context.Context) error {
 		{"packets lost", bed.NewFault("net-loss", "percent=20"), d.packetsLost, 20, "%", 1},
 		{"packets that arrive twice", bed.NewFault("net-duplicate", "percent=20"), d.packetsLost, -20, "%", 1},
 		{"bytes received in a second", bed.NewFault("net-bandwidth", "rate=1Mi"), d.received, 1 << 20, "B/s", 0.05 * (1 << 20)},
-		{"reads that fail", bed.NewFault("io-error", "operations=read", "percent=20", "path="+readFile, "accept=damage"), d.failedReads, 20, "%", 1},
-		{"delay of a read from the disk", bed.NewFault("disk-delay", "delay=20ms", "operations=read"), d.diskRead, 20, "ms", bed.Millis(tick)},
-		{"bytes read from the disk in a second", bed.NewFault("disk-throttle", "riops=none", "wiops=none", "rbps=1048576"), d.diskRate, 1 << 20, "B/s", 0.05 * (1 << 20)},
-		{"processor time used up", bed.NewFault("cpu-burn", "percent=50"), d.processorUsed, bed.StartMillicores / 2, "m", 0.02 * bed.StartMillicores / 2},
+		{
+			"reads that fail", bed.NewFault("io-error", "operations=read", "percent=20", "path="+readFile, "accept=damage"), d.failedReads,
+			20, "%", 1,
+		},
+		{
+			"delay of a read from the disk", bed.NewFault("disk-delay", "delay=20ms", "operations=read"), d.diskRead, 20, "ms",
+			bed.Millis(tick),
+		},
+		{
+			"bytes read from the disk in a second", bed.NewFault("disk-throttle", "riops=none", "wiops=none", "rbps=1048576"), d.diskRate,
+			1 << 20, "B/s", 0.05 * (1 << 20),
+		},
+		{
+			"processor time used up", bed.NewFault("cpu-burn", "percent=50"), d.processorUsed, bed.StartMillicores / 2, "m",
+			0.02 * bed.StartMillicores / 2,
+		},
 	} {
 		before, err := part.measure(ctx)
 		if err != nil {
 			return fmt.Errorf("%s, without a fault: %w", part.title, err)
 		}
+
 		args := []string{"fault", "start", part.fault.Kind, "orders", "--duration", "5m", "--uid", part.fault.Kind}
 		for _, s := range part.fault.Set {
 			args = append(args, "--set", s)
@@ -61,6 +75,7 @@ func (d *suite) accuracy(ctx context.Context) error {
 		if _, err := d.Agent.Ctl(ctx, args...); err != nil {
 			return err
 		}
+
 		got, err := part.measure(ctx)
 		if err != nil {
 			return fmt.Errorf("%s: %w", part.title, err)
@@ -71,8 +86,10 @@ func (d *suite) accuracy(ctx context.Context) error {
 		if part.unit != "B/s" { // a limit leaves no more than it says, whatever there was
 			got -= before
 		}
+
 		d.Logf("%s: %s, %.2f %s before, %.2f more", part.title, part.fault.Kind, before, part.unit, got)
-		d.Figures.AtMost(fmt.Sprintf("%s by %s %s: off by", part.title, part.fault.Kind, strings.Join(part.fault.Set, " ")), math.Abs(got-part.want), part.unit, part.within)
+		d.Figures.AtMost(fmt.Sprintf("%s by %s %s: off by", part.title, part.fault.Kind, strings.Join(part.fault.Set, " ")),
+			math.Abs(got-part.want), part.unit, part.within)
 	}
 	return d.replicationDelay(ctx)
 }
@@ -104,6 +121,7 @@ func (d *suite) send(size int, enough func(sent int) bool) error {
 			time.Sleep(2 * time.Millisecond) // no more than queues can hold
 		}
 	}
+
 	time.Sleep(200 * time.Millisecond)
 	return nil
 }
@@ -125,7 +143,8 @@ func (d *suite) packetsLost(context.Context) (float64, error) {
 func (d *suite) received(context.Context) (float64, error) {
 	var from, to float64
 	var err error
-	begun, since := time.Now(), time.Time{}
+	begun := time.Now()
+	since := time.Time{}
 	serr := d.send(1200, func(int) bool {
 		// What was allowed to pass at once is gone after a second.
 		if since.IsZero() && time.Since(begun) > time.Second {
@@ -143,7 +162,8 @@ func (d *suite) received(context.Context) (float64, error) {
 
 // processorUsed is how much processor time orders uses, in thousandths of a core.
 func (d *suite) processorUsed(context.Context) (float64, error) {
-	before, begun := d.Orders.Value("cpu.stat", "usage_usec"), time.Now()
+	before := d.Orders.Value("cpu.stat", "usage_usec")
+	begun := time.Now()
 	time.Sleep(watching)
 	return (d.Orders.Value("cpu.stat", "usage_usec") - before) / float64(time.Since(begun).Microseconds()) * 1000, nil
 }
@@ -159,14 +179,17 @@ func (d *suite) failedReads(ctx context.Context) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	file := filepath.Join(in.GetDataDir(), readFile)
 	if err := os.WriteFile(file, []byte("x"), 0o644); err != nil {
 		return 0, fmt.Errorf("make a file to read: %w", err)
 	}
+
 	self, err := os.Executable()
 	if err != nil {
 		return 0, fmt.Errorf("find own binary: %w", err)
 	}
+
 	out, err := exec.CommandContext(ctx, self, "read", filepath.Join(d.Orders.CgroupDir, "cgroup.procs"), file).CombinedOutput()
 	m := readResult.FindSubmatch(out)
 	if err != nil || m == nil {
@@ -180,6 +203,7 @@ func readAs(procs, file string) error {
 	if err := os.WriteFile(procs, []byte(strconv.Itoa(os.Getpid())), 0); err != nil {
 		return fmt.Errorf("join the cgroup of orders: %w", err)
 	}
+
 	f, err := os.Open(file)
 	if err != nil {
 		return err
@@ -191,6 +215,7 @@ func readAs(procs, file string) error {
 			failed++
 		}
 	}
+
 	fmt.Printf("%d failed\n", failed)
 	return nil
 }

@@ -47,6 +47,7 @@ func (d *suite) diskRead(context.Context) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	f, err := os.OpenFile(name, os.O_RDONLY|unix.O_DIRECT, 0)
 	if err != nil {
 		return 0, err
@@ -56,6 +57,7 @@ func (d *suite) diskRead(context.Context) (float64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("make room to read to: %w", err)
 	}
+
 	var all []time.Duration
 	for len(all) < 200 && err == nil {
 		time.Sleep(rand.N(10 * time.Millisecond)) // not in step with the kernel's tick
@@ -72,6 +74,7 @@ func (d *suite) diskRate(ctx context.Context) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	group, err := os.Open(d.Orders.CgroupDir)
 	if err != nil {
 		return 0, err

@@ -32,6 +32,7 @@ func (d *suite) replicationDelay(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	before, err := r.measure(ctx)
 	if err != nil {
 		return fmt.Errorf("without a fault: %w", err)
@@ -40,6 +41,7 @@ func (d *suite) replicationDelay(ctx context.Context) error {
 		"--set", fmt.Sprintf("delay=%dms", behindBy), "--set", "peers="+r.primary.Address); err != nil {
 		return err
 	}
+
 	during, err := r.measure(ctx)
 	if err != nil {
 		return err
@@ -47,9 +49,11 @@ func (d *suite) replicationDelay(ctx context.Context) error {
 	if _, err := d.Agent.Ctl(ctx, "fault", "stop", "behind"); err != nil {
 		return err
 	}
+
 	d.Logf("before: %v", before)
 	d.Logf("with a delay of replication alone of %d ms: %v", behindBy, during)
-	d.Figures.AtMost(fmt.Sprintf("replica behind its primary by net-delay delay=%dms of replication: off by", behindBy), math.Abs(during.behind-before.behind-behindBy), "ms", behindBy/10)
+	d.Figures.AtMost(fmt.Sprintf("replica behind its primary by net-delay delay=%dms of replication: off by", behindBy),
+		math.Abs(during.behind-before.behind-behindBy), "ms", behindBy/10)
 	d.Figures.AtMost("a client of that replica waits longer by", during.replica-before.replica, "ms", behindBy/10)
 	d.Figures.AtMost("a client of its primary waits longer by", during.primary-before.primary, "ms", behindBy/10)
 	return nil
@@ -93,6 +97,7 @@ func (r *replicated) letReplicate(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("let replicas in: %w", err)
 	}
+
 	_, err = rules.WriteString("host replication all all trust\n")
 	if err = errors.Join(err, rules.Close()); err != nil {
 		return fmt.Errorf("let replicas in: %w", err)
@@ -108,7 +113,8 @@ func (r *replicated) letReplicate(ctx context.Context) error {
 
 // route lets a network namespace that joinNetns has made reach the others.
 func route(ctx context.Context, name string, n int) error {
-	if out, err := exec.CommandContext(ctx, "ip", "-n", name, "route", "add", "default", "via", fmt.Sprintf("10.77.%d.1", n)).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(ctx, "ip", "-n", name, "route", "add", "default", "via",
+		fmt.Sprintf("10.77.%d.1", n)).CombinedOutput(); err != nil {
 		return fmt.Errorf("route packets of %s: %w: %s", name, err, out)
 	}
 	return nil
@@ -119,7 +125,8 @@ func route(ctx context.Context, name string, n int) error {
 type heard struct{ behind, replica, primary float64 }
 
 func (h heard) String() string {
-	return fmt.Sprintf("the replica is %.1f ms behind; a read takes %.1f ms there and %.1f ms at the primary", h.behind, h.replica, h.primary)
+	return fmt.Sprintf("the replica is %.1f ms behind; a read takes %.1f ms there and %.1f ms at the primary", h.behind, h.replica,
+		h.primary)
 }
 
 func (r *replicated) measure(ctx context.Context) (heard, error) {
@@ -134,11 +141,13 @@ func (r *replicated) measure(ctx context.Context) (heard, error) {
 func (r *replicated) behind(ctx context.Context) (float64, error) {
 	written := make(chan error, 1)
 	go func() {
-		_, err := r.primary.Query(ctx, "DO $$ BEGIN FOR i IN 1..1000 LOOP INSERT INTO beats VALUES (now()); COMMIT; PERFORM pg_sleep(0.01); END LOOP; END $$")
+		_, err := r.primary.Query(ctx,
+			"DO $$ BEGIN FOR i IN 1..1000 LOOP INSERT INTO beats VALUES (now()); COMMIT; PERFORM pg_sleep(0.01); END LOOP; END $$")
 		written <- err
 	}()
-	out, err := r.replica.Query(ctx, "SELECT min(late) FROM (SELECT pg_sleep(0.01), 1000 * extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp()) AS late "+
-		"FROM generate_series(1, 500)) looks")
+	out, err := r.replica.Query(ctx,
+		"SELECT min(late) FROM (SELECT pg_sleep(0.01), 1000 * extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp()) AS late "+
+			"FROM generate_series(1, 500)) looks")
 	return bed.Float(out), errors.Join(err, <-written)
 }
 
@@ -150,10 +159,12 @@ func read(ctx context.Context, db *bed.Database) (float64, error) {
 	if err := os.WriteFile(question, []byte("SELECT 1;\n"), 0o644); err != nil {
 		return 0, fmt.Errorf("write a question: %w", err)
 	}
+
 	cmd, err := bed.ClientCommand(ctx, "pgbench", db, "-n", "-T", "5", "-f", question)
 	if err != nil {
 		return 0, err
 	}
+
 	cmd = exec.CommandContext(ctx, "ip", append([]string{"netns", "exec", clientsNetns, cmd.Path}, cmd.Args[1:]...)...)
 	out, err := cmd.CombinedOutput()
 	m := readTakes.FindSubmatch(out)

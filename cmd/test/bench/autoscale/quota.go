@@ -11,7 +11,8 @@ const periodsPerSecond = 10
 
 // noise returns normally distributed values. Every scaler gets the same ones, and a table is faster than a generator.
 var noise = sync.OnceValue(func() *[1 << 20]float32 {
-	random, values := rand.New(rand.NewPCG(2, 2)), new([1 << 20]float32)
+	random := rand.New(rand.NewPCG(2, 2))
+	values := new([1 << 20]float32)
 	for i := range values {
 		values[i] = float32(random.NormFloat64())
 	}
@@ -35,7 +36,8 @@ func (q *quota) second(mean, limit int64) (used, throttled, lost int64) {
 		arrived := max(0, mean+int64(deviation*values[q.periods%len(values)]))
 		served := min(q.backlog+arrived, limit)
 		excess := q.backlog + arrived - served
-		used, throttled = used+served, throttled+max(0, excess-q.backlog)
+		used = used + served
+		throttled = throttled + max(0, excess-q.backlog)
 		q.backlog = min(excess, limit)
 		lost += excess - q.backlog
 	}

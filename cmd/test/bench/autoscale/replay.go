@@ -11,9 +11,13 @@ import (
 
 const (
 	// Peak is the highest demand of each trace. It and the bounds are in millicores.
-	Peak, minLimit, maxLimit = 8000, 250, 16000
+	Peak     = 8000
+	minLimit = 250
+	maxLimit = 16000
 	// These are in seconds. warmUp is not scored, and actuation is the time from a request to the new limit.
-	day, warmUp, actuation = 86400, 2 * 86400, 3
+	day       = 86400
+	warmUp    = 2 * 86400
+	actuation = 3
 )
 
 // A Scaler returns the limit that it requests after one second. All sizes are in millicores.
@@ -30,22 +34,33 @@ type Score struct {
 // Run replays a trace.
 func Run(t Trace, scale Scaler) Score {
 	var limits, demands, lost, resizes float64
-	limit, next, due := int64(Peak), int64(0), -1
+	limit := int64(Peak)
+	next := int64(0)
+	due := -1
 	kernel := quota{statement: t.Statement}
 	for second, mean := range t.Millicores {
 		if second == due {
 			limit = next
 		}
 		if second == warmUp {
-			limits, demands, lost, resizes = 0, 0, 0, 0
+			limits = 0
+			demands = 0
+			lost = 0
+			resizes = 0
 		}
+
 		used, throttled, dropped := kernel.second(mean, limit)
 		if want := min(max(scale(second, used, throttled, limit), minLimit), maxLimit); want != limit && second >= due {
-			next, due = want, second+actuation
+			next = want
+			due = second + actuation
 			resizes++
 		}
-		limits, demands, lost = limits+float64(limit), demands+float64(used+dropped), lost+float64(dropped)
+
+		limits = limits + float64(limit)
+		demands = demands + float64(used+dropped)
+		lost = lost + float64(dropped)
 	}
+
 	seconds := float64(len(t.Millicores) - warmUp)
 	return Score{100 * limits / seconds / Peak, 100 * lost / max(demands, 1), resizes * day / seconds}
 }
@@ -53,7 +68,10 @@ func Run(t Trace, scale Scaler) Score {
 // Mooring returns sizing.Decide with its defaults, and a model of the controller: a decrease takes steps of 20%.
 // If growth interrupts it, it is rolled back and the next one waits.
 func Mooring() Scaler {
-	const stepSeconds, retrySeconds = 15 + actuation, 3600
+	const (
+		stepSeconds  = 15 + actuation
+		retrySeconds = 3600
+	)
 	config := sizing.Config{AutoscalePolicy: state.AutoscalePolicy{ShrinkAfter: 15 * time.Minute}}
 	var history sizing.History
 	var from, to int64 // of the decrease in progress
@@ -64,19 +82,23 @@ func Mooring() Scaler {
 			sizing.Sample{Length: time.Second, CPULimit: limit, CPUUsed: used, CPUThrottled: throttled})
 		switch wanted := d.CPU.Wanted; {
 		case wanted > limit && to > 0:
-			to, notBefore = 0, second+retrySeconds
+			to = 0
+			notBefore = second + retrySeconds
 			return from
 		case wanted > limit:
 			return wanted
 		case second < notBefore:
 			return limit
 		case to == 0 && wanted > 0:
-			from, to = limit, max(wanted, minLimit)
+			from = limit
+			to = max(wanted, minLimit)
 		}
+
 		if to == 0 || to >= limit {
 			to = 0
 			return limit
 		}
+
 		notBefore = second + stepSeconds
 		return max(to, (sizing.Smaller(limit)+9)/10*10) // rounded like soak.NextCPU
 	}

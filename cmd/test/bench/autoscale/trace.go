@@ -25,7 +25,8 @@ type Trace struct {
 }
 
 func scaled(name string, values []float64) Trace {
-	t, top := Trace{Name: name, Statement: DefaultStatement}, slices.Max(values)
+	t := Trace{Name: name, Statement: DefaultStatement}
+	top := slices.Max(values)
 	for _, v := range values {
 		t.Millicores = append(t.Millicores, int64(v/top*Peak))
 	}
@@ -40,6 +41,7 @@ func Read(name string, r io.Reader) (Trace, error) {
 	if err != nil {
 		return Trace{}, fmt.Errorf("read %s: %w", name, err)
 	}
+
 	var values []float64
 	var start time.Time
 	var previous float64
@@ -52,11 +54,13 @@ func Read(name string, r io.Reader) (Trace, error) {
 		if !ok || err != nil || !(value >= 0) || math.IsInf(value, 0) || at.Sub(start).Seconds() > 366*day {
 			return Trace{}, fmt.Errorf("%s:%d: use lines such as 2026-01-05 08:00:00,1.5 that span at most a year", name, i+1)
 		}
+
 		for len(values) < int(at.Sub(start).Seconds()) {
 			values = append(values, previous)
 		}
 		previous = value
 	}
+
 	if len(values) <= warmUp || slices.Max(values) == 0 {
 		return Trace{}, fmt.Errorf("%s: a trace needs some load and more than two days, because those are not scored", name)
 	}

@@ -104,7 +104,8 @@ func (c *seeded) addNode(name string) {
 	)
 	spec := fields(
 		c.sometimes(7, "unschedulable: true"),
-		c.sometimes(20, "taints: [{key: dedicated, value: "+c.pick("db", "batch")+", effect: "+c.pick("NoSchedule", "NoExecute", "PreferNoSchedule")+"}]"),
+		c.sometimes(20, "taints: [{key: dedicated, value: "+c.pick("db", "batch")+", effect: "+
+			c.pick("NoSchedule", "NoExecute", "PreferNoSchedule")+"}]"),
 	)
 	resources := fields(
 		"cpu: "+c.pick("4", "8", "16"),
@@ -135,7 +136,8 @@ func (c *seeded) addNode(name string) {
 }
 
 func volumeAffinity(key, value string) string {
-	return fmt.Sprintf("nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: %s, operator: In, values: [%s]}]}]}}", key, value)
+	return fmt.Sprintf("nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: %s, operator: In, values: [%s]}]}]}}",
+		key, value)
 }
 
 // addPod adds a probe if the node is empty.
@@ -177,6 +179,7 @@ func (c *seeded) container(name string) string {
 		ports = c.sometimes(20, "ports: [{"+fields("containerPort: 80, hostPort: 5432",
 			c.sometimes(30, "hostIP: 10.0.0.1", "hostIP: 10.0.0.2"), c.sometimes(20, "protocol: UDP"))+"}]")
 	}
+
 	resources := fields("limits: {"+limits+"}", c.sometimes(30, "requests: {memory: 256Mi}"))
 	return "{" + fields("name: "+name, "image: none", "resources: {"+resources+"}", ports) + "}"
 }

@@ -51,7 +51,6 @@ func run(args []string) error {
 	}
 
 	missed := 0
-
 	for _, path := range paths {
 		hours, err := readHours(path)
 		if err != nil {
@@ -96,7 +95,6 @@ func measure(name string, peaks []forecast.Point) (missed int) {
 	}
 
 	fmt.Println()
-
 	return missed
 }
 
@@ -150,7 +148,6 @@ func readHours(path string) (map[time.Time][]float64, error) {
 
 	for _, row := range rows[min(1, len(rows)):] {
 		text, _, _ := strings.Cut(row[0], ":")
-
 		hour, err := time.Parse(layout, separators.Replace(text))
 		if err != nil {
 			return nil, err
@@ -169,7 +166,6 @@ func readHours(path string) (map[time.Time][]float64, error) {
 
 func dailyPeaks(hours map[time.Time][]float64) []forecast.Point {
 	means := map[time.Time][]float64{}
-
 	for hour, values := range hours {
 		var sum float64
 		for _, value := range values {
@@ -181,7 +177,6 @@ func dailyPeaks(hours map[time.Time][]float64) []forecast.Point {
 	}
 
 	var peaks []forecast.Point
-
 	for _, date := range slices.SortedFunc(maps.Keys(means), time.Time.Compare) {
 		if len(means[date]) >= minHours {
 			peaks = append(peaks, forecast.Point{

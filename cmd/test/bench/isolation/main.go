@@ -34,6 +34,7 @@ func main() {
 	if len(os.Args) == 3 && os.Args[1] == noiseCommand {
 		log.Fatal(makeNoise(os.Args[2]))
 	}
+
 	b := &bench{}
 	only := flag.String("only", allRows, "rows to run, separated by commas")
 	flag.DurationVar(&b.phase, "phase", time.Minute, "length of each measurement, at least 12s")
@@ -57,6 +58,7 @@ func (b *bench) run(ctx context.Context, names []string) error {
 	if err := b.setUp(ctx); err != nil {
 		return err
 	}
+
 	b.Logf("the agent has started")
 	for _, name := range names {
 		r := rows[name]

@@ -35,6 +35,7 @@ func (b *bench) naming(ctx context.Context, r row) error {
 	if err := errors.Join(err, b.configure(ctx, remedy{throttle: true})); err != nil {
 		return err
 	}
+
 	var right, wronglyCapped float64
 	for range b.trials {
 		culprit := jobs[rand.N(len(jobs))]
@@ -47,6 +48,7 @@ func (b *bench) naming(ctx context.Context, r row) error {
 		right += bed.Bit(len(named) == 1 && named[culprit.Namespace+"/"+culprit.Name])
 		wronglyCapped += float64(len(capped))
 	}
+
 	b.Figures.AtLeast(fmt.Sprintf("right neighbor named in %d trials", b.trials), 100*right/float64(b.trials), "%", 95)
 	b.Figures.Equal("innocent neighbors capped", wronglyCapped, "", 0)
 	return nil
@@ -59,14 +61,17 @@ func (b *bench) trial(ctx context.Context, culprit bed.Pod) (named, capped map[s
 		return nil, nil, err
 	}
 	defer stop()
-	named, capped = map[string]bool{}, map[string]bool{}
-	started, noisy := time.Now(), true
+	named = map[string]bool{}
+	capped = map[string]bool{}
+	started := time.Now()
+	noisy := true
 	return named, capped, bed.Await(ctx, "the findings to end", func() (bool, error) {
 		time.Sleep(300 * time.Millisecond)
 		findings, err := b.node.Findings(ctx)
 		for _, f := range findings {
 			named[f.GetPod()] = true
 		}
+
 		for _, p := range append(jobs, victim, archive) {
 			if p.File("", "io.max") != "" || p.File("", "cpu.max") != "max 100000" {
 				capped[p.Name] = true

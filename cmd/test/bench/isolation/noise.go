@@ -30,6 +30,7 @@ func (b *bench) startNoise(kind string, pods ...bed.Pod) (stop func(), err error
 		}
 		stops = append(stops, stop)
 	}
+
 	return func() {
 		for _, stop := range stops {
 			stop()

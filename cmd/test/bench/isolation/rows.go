@@ -121,9 +121,11 @@ func (b *bench) measure(ctx context.Context, r row, settle, length time.Duration
 	var waits []time.Duration
 	var before *agentpb.CountedCalls
 	started := time.Now()
-	from, workFrom := started, r.work()
+	from := started
+	workFrom := r.work()
 	for second := 0; time.Since(started) < settle+length; second++ {
-		last, work := time.Now(), r.work()
+		last := time.Now()
+		work := r.work()
 		time.Sleep(time.Second)
 		counters, errCounters := b.node.Counters(ctx, &agentpb.CountersRequest{Instance: victim.Name})
 		findings, err := b.node.Findings(ctx)
@@ -133,22 +135,27 @@ func (b *bench) measure(ctx context.Context, r row, settle, length time.Duration
 		if err := errors.Join(errCounters, err); err != nil {
 			return out, err
 		}
+
 		for _, f := range findings {
 			out.findings[f.GetResource()+" "+f.GetPod()] = f
 		}
+
 		total := counters.GetInstances()[0].GetTotal()
 		if calls := total.GetCalls() - before.GetCalls(); last.Sub(started) < settle {
-			from, workFrom = time.Now(), r.work()
+			from = time.Now()
+			workFrom = r.work()
 		} else if before != nil && calls > 0 {
 			wait := total.GetTimeSplit().GetDisk().AsDuration() - before.GetTimeSplit().GetDisk().AsDuration()
 			waits = append(waits, wait/time.Duration(calls))
 			out.diskWait = bed.Millis(bed.Median(waits))
 		}
+
 		if median, err := b.client.Median(last); err == nil {
 			out.seconds = append(out.seconds, point{time.Now(), median, (r.work() - work) / time.Since(last).Seconds()})
 		}
 		before = total
 	}
+
 	out.workRate = (r.work() - workFrom) / time.Since(from).Seconds()
 	out.median, err = b.client.Median(from)
 	b.Logf("%s: median %.1f ms, disk wait %.1f ms, neighbor's rate %.0f", r.name, out.median, out.diskWait, out.workRate)
@@ -175,14 +182,17 @@ func (b *bench) compare(ctx context.Context, r row) error {
 	if err != nil {
 		return err
 	}
+
 	exposed, err := b.withNoise(ctx, r)
 	if err := errors.Join(err, b.reset(ctx, r, r.remedy)); err != nil {
 		return err
 	}
+
 	protected, err := b.withNoise(ctx, r)
 	if err != nil {
 		return err
 	}
+
 	f := &b.Figures
 	f.Noted(r.name+": median alone", "ms", alone.median)
 	f.Noted(r.name+": median with the neighbor", "ms", exposed.median)
@@ -192,6 +202,7 @@ func (b *bench) compare(ctx context.Context, r row) error {
 		f.AtMost(r.name+": median against alone", protected.median/alone.median, "times", r.slowdown)
 		return nil
 	}
+
 	f.AtMost(r.name+": disk wait after 10 s against alone", protected.diskWait/alone.diskWait, "times", r.slowdown)
 	if b.chart != "" {
 		err = os.WriteFile(b.chart, chart(alone.seconds, exposed.seconds, protected.seconds), 0o644)

@@ -16,9 +16,12 @@ import (
 )
 
 const (
-	victimAddress, sinkAddress = "10.78.0.2", "10.78.0.1:5001"
+	victimAddress = "10.78.0.2"
+	sinkAddress   = "10.78.0.1:5001"
 	// These are the rates of the link below, and of vmtest's -slow-disk.
-	linkBytes, diskIOPS, diskBytes = 3_000_000, 300, 15 << 20
+	linkBytes = 3_000_000
+	diskIOPS  = 300
+	diskBytes = 15 << 20
 )
 
 var (
@@ -89,12 +92,14 @@ func (b *bench) startServers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	b.Logf("PostgreSQL has started")
 	b.Orders = &bed.Database{Server: server, Name: victim.Name}
 	file, err := server.Query(ctx, schema)
 	if err != nil {
 		return err
 	}
+
 	b.Logf("the table is loaded")
 	b.table = server.Dir + "/" + file
 	_, err = dbserver.StartRedis(ctx, dbserver.Options{

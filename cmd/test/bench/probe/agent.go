@@ -71,7 +71,8 @@ func (b *bench) counted(ctx context.Context, s *dbserver.Server, operation strin
 		return 0, err
 	}
 	sum := 0
-	for _, v := range series(text, "db_server_operation_duration_seconds_count", ofServer(s), fmt.Sprintf("db_operation_name=%q", operation)) {
+	for _, v := range series(text, "db_server_operation_duration_seconds_count", ofServer(s),
+		fmt.Sprintf("db_operation_name=%q", operation)) {
 		sum += int(v)
 	}
 	return sum, nil

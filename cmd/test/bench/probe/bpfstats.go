@@ -26,8 +26,10 @@ func readBPFUsage(fdinfo string) (bpfUsage, error) {
 	if err != nil {
 		return bpfUsage{}, err
 	}
+
 	var u bpfUsage
-	programs, maps := map[int64]bool{}, map[int64]bool{}
+	programs := map[int64]bool{}
+	maps := map[int64]bool{}
 	for _, e := range entries {
 		text, err := os.ReadFile(filepath.Join(fdinfo, e.Name()))
 		if errors.Is(err, fs.ErrNotExist) {
@@ -36,6 +38,7 @@ func readBPFUsage(fdinfo string) (bpfUsage, error) {
 		if err != nil {
 			return bpfUsage{}, err
 		}
+
 		f := numericFields(string(text))
 		// Links also name a program or a map, but have no type of either.
 		if _, ok := f["prog_type"]; ok && !programs[f["prog_id"]] {
@@ -48,6 +51,7 @@ func readBPFUsage(fdinfo string) (bpfUsage, error) {
 			u.mapBytes += f["memlock"]
 		}
 	}
+
 	if len(programs) == 0 {
 		return bpfUsage{}, fmt.Errorf("%s lists no BPF program", fdinfo)
 	}

@@ -30,13 +30,20 @@ func (b *bench) code(ctx context.Context) error {
 	}{
 		{"./exporter", "BenchmarkScrape", []goal{{"ns/op", 1e6, "scrape", "ms", 100}}},
 		{"./agent", "BenchmarkDryRun", []goal{{"ns/op", 1e6, "a resize is decided on", "ms", 1}}},
-		{"./agent/system/cri", "BenchmarkCreateContainer", []goal{{"longest-ms", 1, "a container runtime waits for the place of a new container", "ms", 50}}},
-		{"./agent/sql/sqltext", "BenchmarkKey", []goal{{"ns/B", 1, "digest of a text", "ns/B", 1.5}, {"allocs/op", 1, "digest of a text", "allocs/op", 0}}},
+		{
+			"./agent/system/cri", "BenchmarkCreateContainer",
+			[]goal{{"longest-ms", 1, "a container runtime waits for the place of a new container", "ms", 50}},
+		},
+		{
+			"./agent/sql/sqltext", "BenchmarkKey",
+			[]goal{{"ns/B", 1, "digest of a text", "ns/B", 1.5}, {"allocs/op", 1, "digest of a text", "allocs/op", 0}},
+		},
 	} {
 		out, err := goBenchmark(ctx, c.pkg, c.name, b.pairs)
 		if err != nil {
 			return err
 		}
+
 		for _, g := range c.goals {
 			cases, err := benchmarkValues(out, c.name, g.of)
 			if err != nil {
@@ -55,7 +62,8 @@ func (b *bench) code(ctx context.Context) error {
 
 // goBenchmark returns what a benchmark printed in so many runs.
 func goBenchmark(ctx context.Context, pkg, name string, runs int) (string, error) {
-	out, err := exec.CommandContext(ctx, "go", "test", "-run", "^$", "-bench", "^"+name+"$", "-count", strconv.Itoa(runs), pkg).CombinedOutput()
+	out, err := exec.CommandContext(ctx, "go", "test", "-run", "^$", "-bench", "^"+name+"$", "-count", strconv.Itoa(runs),
+		pkg).CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("go test -bench %s %s: %w: %s", name, pkg, err, out)
 	}
@@ -74,6 +82,7 @@ func benchmarkValues(out, name, unit string) (map[string][]float64, error) {
 		}
 		values[m[1]] = append(values[m[1]], v)
 	}
+
 	if len(values) == 0 {
 		return nil, errors.New(name + " printed nothing in " + unit + ": " + out)
 	}

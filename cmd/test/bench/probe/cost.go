@@ -60,7 +60,8 @@ func (b *bench) cost(ctx context.Context) (err error) {
 		times[i] = map[*bench][]float64{older: make([]float64, b.pairs), b: make([]float64, b.pairs)}
 	}
 	for pair := range b.pairs {
-		first, second := builds[pair%2], builds[1-pair%2]
+		first := builds[pair%2]
+		second := builds[1-pair%2]
 		turns := [][]*bench{{first}, {second}}
 		if b.together {
 			// The agent that attaches first takes the cache misses for both, so each pair has both orders.
@@ -100,7 +101,8 @@ func (b *bench) cost(ctx context.Context) (err error) {
 // withBaseline returns a copy of b that runs the baseline, with its own directory and metrics port.
 func (b *bench) withBaseline() (older *bench, err error) {
 	older = new(*b)
-	older.dir, older.programs = filepath.Join(b.dir, "baseline"), &rig.Group{}
+	older.dir = filepath.Join(b.dir, "baseline")
+	older.programs = &rig.Group{}
 	older.agent, err = rig.NewAgent(b.baseline, older.dir)
 	return older, errors.Join(err, os.MkdirAll(older.dir, 0o755))
 }
@@ -116,6 +118,7 @@ func costOfTurn(ctx context.Context, builds []*bench, workloads []workload) (all
 		}
 		agents = append(agents, agent)
 	}
+
 	for _, w := range workloads {
 		// The first executions of a statement wait for the agent to assign its digest.
 		if _, err := w.run(ctx, w.server, request{connections: 1, statements: 200}); err != nil {
@@ -125,6 +128,7 @@ func costOfTurn(ctx context.Context, builds []*bench, workloads []workload) (all
 	if err := pause(ctx, rest); err != nil {
 		return nil, err
 	}
+
 	sent := map[*dbserver.Server]int{}
 	for _, w := range workloads {
 		expenses, err := charge(agents, func() (outcome, error) {
@@ -136,6 +140,7 @@ func costOfTurn(ctx context.Context, builds []*bench, workloads []workload) (all
 		sent[w.server] += expenses[0].statements
 		all = append(all, expenses)
 	}
+
 	for _, build := range builds {
 		for server, statements := range sent {
 			if err := build.awaitCounted(ctx, server, statements); err != nil {
@@ -152,10 +157,12 @@ func charge(agents []*rig.Process, run func() (outcome, error)) ([]expense, erro
 	if err != nil {
 		return nil, err
 	}
+
 	o, err := run()
 	if err != nil {
 		return nil, err
 	}
+
 	after, err := expensesSoFar(agents)
 	for i := range after {
 		after[i].outcome = o
@@ -188,6 +195,7 @@ func (b *bench) awaitCounted(ctx context.Context, s *dbserver.Server, want int) 
 		if err != nil {
 			return err
 		}
+
 		got := 0
 		for _, v := range series(text, "db_server_operation_duration_seconds_count", ofServer(s)) {
 			got += int(v)
@@ -198,6 +206,7 @@ func (b *bench) awaitCounted(ctx context.Context, s *dbserver.Server, want int) 
 		if time.Now().After(deadline) {
 			return fmt.Errorf("the agent counted %d of %d statements of the server on port %d", got, want, s.Port)
 		}
+
 		if err := pause(ctx, 200*time.Millisecond); err != nil {
 			return err
 		}
@@ -219,13 +228,19 @@ func (b *bench) costWorkloads(ctx context.Context) ([]workload, error) {
 
 // ormStatements returns a wide table and a pgbench script that reads one row of it as Django does.
 func ormStatements() (create, script string) {
-	const table, rows, size = `"shop_customer"`, 1000, 2048
-	head, tail := "SELECT "+table+`."id"`, fmt.Sprintf(` FROM %s WHERE %[1]s."id" = :id LIMIT 21`, table)
+	const (
+		table = `"shop_customer"`
+		rows  = 1000
+		size  = 2048
+	)
+	head := "SELECT " + table + `."id"`
+	tail := fmt.Sprintf(` FROM %s WHERE %[1]s."id" = :id LIMIT 21`, table)
 	var columns, selected strings.Builder
 	for i := 0; len(head)+selected.Len()+len(tail) < size; i++ {
 		fmt.Fprintf(&columns, ", 'value'::text AS billing_attribute_%d", i)
 		fmt.Fprintf(&selected, `, %s."billing_attribute_%d"`, table, i)
 	}
+
 	create = fmt.Sprintf("CREATE TABLE %s AS SELECT id%s FROM generate_series(1, %d) id; CREATE INDEX ON %[1]s (id); ANALYZE %[1]s",
 		table, &columns, rows)
 	return create, fmt.Sprintf("\\set id random(1, %d)\n%s%s%s;\n", rows, head, &selected, tail)

@@ -39,13 +39,24 @@ type witness struct {
 
 func (b *bench) witnesses() []*witness {
 	return []*witness{
-		{name: "PostgreSQL", server: b.postgresStats, load: selectOnly, tenths: 3, operation: "select", own: func(ctx context.Context) (int, error) {
-			// A COPY is no select, so the question is in neither count.
-			return number(ctx, b.postgresStats, "COPY (SELECT coalesce(sum(calls), 0) FROM pg_stat_statements WHERE query ~* '^select') TO STDOUT")
-		}},
-		{name: "MariaDB", server: b.mariadb, load: pointSelect, tenths: 2, operation: "select", own: func(ctx context.Context) (int, error) {
-			return status(ctx, b.mariadb, "SHOW GLOBAL STATUS LIKE 'Com_select'", "Com_select\t")
-		}},
+		{name: "PostgreSQL",
+			server:    b.postgresStats,
+			load:      selectOnly,
+			tenths:    3,
+			operation: "select",
+			own: func(ctx context.Context) (int, error) {
+				// A COPY is no select, so the question is in neither count.
+				return number(ctx, b.postgresStats,
+					"COPY (SELECT coalesce(sum(calls), 0) FROM pg_stat_statements WHERE query ~* '^select') TO STDOUT")
+			}},
+		{name: "MariaDB",
+			server:    b.mariadb,
+			load:      pointSelect,
+			tenths:    2,
+			operation: "select",
+			own: func(ctx context.Context) (int, error) {
+				return status(ctx, b.mariadb, "SHOW GLOBAL STATUS LIKE 'Com_select'", "Com_select\t")
+			}},
 		{name: "Redis", server: b.redis, load: get, tenths: 5, operation: "read", own: func(ctx context.Context) (int, error) {
 			return status(ctx, b.redis, "INFO commandstats", "cmdstat_get:calls=")
 		}},
@@ -59,10 +70,12 @@ func status(ctx context.Context, s *dbserver.Server, question, key string) (int,
 	if err != nil {
 		return 0, err
 	}
+
 	_, rest, found := strings.Cut(answer, key)
 	if !found {
 		return 0, nil
 	}
+
 	digits := strings.IndexFunc(rest+" ", func(r rune) bool { return r < '0' || r > '9' })
 	n, err := strconv.Atoi(rest[:digits])
 	if err != nil {
@@ -85,6 +98,7 @@ func (b *bench) counts(ctx context.Context) (err error) {
 	if _, err := b.startAgent(ctx); err != nil {
 		return err
 	}
+
 	if err := b.testify(ctx, witnesses, old, false); err != nil {
 		return err
 	}
@@ -94,11 +108,14 @@ func (b *bench) counts(ctx context.Context) (err error) {
 	if err := b.testify(ctx, witnesses, old, true); err != nil {
 		return err
 	}
+
 	all := 0
 	for _, w := range witnesses {
-		b.figures.Equal(fmt.Sprintf("%s: differences from its own count of %d statements", w.name, w.compared), float64(w.differences), "", 0)
+		b.figures.Equal(fmt.Sprintf("%s: differences from its own count of %d statements", w.name, w.compared),
+			float64(w.differences), "", 0)
 		all += w.compared
 	}
+
 	b.figures.AtLeast("statements whose counts were compared", float64(all), "", float64(b.statements)*0.99)
 	return nil
 }
@@ -115,6 +132,7 @@ func (b *bench) testify(ctx context.Context, witnesses []*witness, old *postgres
 				return err
 			}
 		}
+
 		before := w.ownAtStart
 		for _, crowd := range crowds {
 			n := b.statements / 200 * w.tenths * crowd.tenths
@@ -125,12 +143,15 @@ func (b *bench) testify(ctx context.Context, witnesses []*witness, old *postgres
 			if err := pause(ctx, settled); err != nil {
 				return err
 			}
+
 			own, ours, err := w.read(ctx, b)
 			if err != nil {
 				return err
 			}
+
 			missing := (own - w.ownAtStart) - (ours - w.oursAtStart)
-			fmt.Printf("%-10s prepared %-5t %4d connections: %8d statements at %6.0f/s, %d are missing in /metrics\n", w.name, prepared, crowd.connections, own-before, o.rate, missing)
+			fmt.Printf("%-10s prepared %-5t %4d connections: %8d statements at %6.0f/s, %d are missing in /metrics\n", w.name, prepared,
+				crowd.connections, own-before, o.rate, missing)
 			w.compared += own - before
 			w.differences += max(missing, -missing)
 			before = own
@@ -147,10 +168,12 @@ func (b *bench) addUp(ctx context.Context, witnesses []*witness, prepared bool) 
 	if err := pause(ctx, shownAfter); err != nil {
 		return err
 	}
+
 	text, err := b.agent.Scrape(ctx)
 	if err != nil {
 		return err
 	}
+
 	for _, w := range witnesses {
 		sum := func(name string, labels ...string) (n float64) {
 			for _, v := range series(text, name, append(labels, ofServer(w.server))...) {
@@ -159,9 +182,11 @@ func (b *bench) addUp(ctx context.Context, witnesses []*witness, prepared bool) 
 			return n
 		}
 		const digests = "db_query_digest_duration_seconds_count"
-		name, all := fmt.Sprintf("%s, prepared %t: ", w.name, prepared), sum("db_server_operation_duration_seconds_count")
+		name := fmt.Sprintf("%s, prepared %t: ", w.name, prepared)
+		all := sum("db_server_operation_duration_seconds_count")
 		b.figures.Equal(name+"sum of the digests less that of the operations", sum(digests)-all, "", 0)
-		b.figures.Noted(name+"share of other and unsampled in it", "", (sum(digests, `digest="other"`)+sum(digests, `digest="unsampled"`))/all)
+		b.figures.Noted(name+"share of other and unsampled in it", "",
+			(sum(digests, `digest="other"`)+sum(digests, `digest="unsampled"`))/all)
 	}
 	return nil
 }
@@ -187,6 +212,7 @@ func (b *bench) restart(ctx context.Context, witnesses []*witness, old *postgres
 	if err := b.programs.Stop(); err != nil {
 		return err
 	}
+
 	stopped := time.Now()
 	sent := 0
 	for _, w := range witnesses {
@@ -197,28 +223,34 @@ func (b *bench) restart(ctx context.Context, witnesses []*witness, old *postgres
 		if _, err := w.load(ctx, w.server, request{connections: busy, statements: b.statements / 200}); err != nil {
 			return err
 		}
+
 		after, err := w.own(ctx)
 		if err != nil {
 			return err
 		}
 		sent += after - before
 	}
+
 	if err := old.askOften(); err != nil {
 		return err
 	}
+
 	away := time.Since(stopped)
 	if _, err := b.startAgent(ctx); err != nil {
 		return err
 	}
+
 	gap := time.Since(stopped)
 	text, err := b.agent.Scrape(ctx)
 	if err != nil {
 		return err
 	}
+
 	told := series(text, "mooring_agent_gap_seconds")
 	if len(told) != 1 {
 		return fmt.Errorf("/metrics tells of %d gaps", len(told))
 	}
+
 	fmt.Printf("agent away for %.1f s: the %d statements of that time are in no count\n", gap.Seconds(), sent)
 	b.figures.Noted("gap of the restart: statements in no count", "", float64(sent))
 	b.figures.AtLeast("gap of the restart: by /metrics, beyond the time without any agent", told[0]-away.Seconds(), "s", 0)

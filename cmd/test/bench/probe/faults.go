@@ -43,6 +43,7 @@ func (b *bench) onRedis(ctx context.Context, do func(*breaker) error, flags ...s
 	if err != nil {
 		return err
 	}
+
 	conn, err := grpc.NewClient("unix:"+b.agent.Socket, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return fmt.Errorf("reach the agent: %w", err)
@@ -52,6 +53,7 @@ func (b *bench) onRedis(ctx context.Context, do func(*breaker) error, flags ...s
 	if err = f.find(ctx); err == nil {
 		err = do(f)
 	}
+
 	if err != nil {
 		return errors.Join(err, agent.Died())
 	}
@@ -74,6 +76,7 @@ func (f *breaker) find(ctx context.Context) error {
 		if err != nil && grpcstatus.Code(err) != codes.FailedPrecondition { // as while it probes the node
 			return fmt.Errorf("ask the agent: %w", err)
 		}
+
 		for _, in := range s.GetInstances() {
 			if strings.HasSuffix(in.GetCgroup(), "/"+broken()) && in.GetShared() == "" {
 				f.instance = in.GetId()

@@ -16,6 +16,7 @@ func (b *bench) floorProfile(ctx context.Context, l hookLoad) (p profile, err er
 	if err != nil {
 		return nil, err
 	}
+
 	var programs floorObjects
 	err = errors.Join(spec.Variables["server_port"].Set(uint16(l.server.Port)), spec.Variables["is_redis"].Set(l.server == b.redis))
 	if err == nil {
@@ -32,15 +33,18 @@ func (b *bench) floorProfile(ctx context.Context, l hookLoad) (p profile, err er
 		}
 		defer attached.Close()
 	}
+
 	return b.profileUnder(ctx, l, func(least int) error {
 		var digest uint32
 		var cpus []floorTotals
-		calls, all := 0, programs.Digests.Iterate()
+		calls := 0
+		all := programs.Digests.Iterate()
 		for all.Next(&digest, &cpus) {
 			for _, t := range cpus {
 				calls += int(t.Calls)
 			}
 		}
+
 		if all.Err() == nil && calls < least {
 			return fmt.Errorf("the floor has counted %d statements, and the client has sent at least %d", calls, least)
 		}

@@ -67,7 +67,8 @@ func (b *bench) growth(ctx context.Context) (err error) {
 			}
 			previous = each
 			peak.rate = max(peak.rate, e.rate)
-			peak.residentMiB, peak.mapBytes = max(peak.residentMiB, e.residentMiB), max(peak.mapBytes, e.mapBytes)
+			peak.residentMiB = max(peak.residentMiB, e.residentMiB)
+			peak.mapBytes = max(peak.mapBytes, e.mapBytes)
 		}
 	}
 	b.figures.Noted("highest rate", "statements/s", peak.rate)

@@ -33,6 +33,7 @@ func (b *bench) hooks(ctx context.Context) error {
 			return err
 		}
 	}
+
 	ours := map[string][]float64{}
 	err := b.hookShares(ctx, func(l hookLoad, shares []float64) {
 		ours[l.name] = shares
@@ -41,6 +42,7 @@ func (b *bench) hooks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for _, l := range b.floorLoads() {
 		p, err := b.floorProfile(ctx, l)
 		if err != nil {
@@ -71,6 +73,7 @@ func (b *bench) hookShares(ctx context.Context, report func(hookLoad, []float64)
 	if _, err := b.startAgent(ctx); err != nil {
 		return err
 	}
+
 	for _, l := range loads {
 		p, err := b.profileUnder(ctx, l, func(least int) error { return b.awaitCounted(ctx, l.server, least) })
 		if err != nil {
@@ -85,7 +88,8 @@ func (b *bench) hookShares(ctx context.Context, report func(hookLoad, []float64)
 // profileUnder profiles a server under load. counted checks that the probe has seen its statements.
 func (b *bench) profileUnder(ctx context.Context, l hookLoad, counted func(least int) error) (profile, error) {
 	const leastRate = 1000 // statements per second
-	path, seconds := filepath.Join(b.dir, "perf.data"), b.pairs*b.seconds
+	path := filepath.Join(b.dir, "perf.data")
+	seconds := b.pairs * b.seconds
 	var children []int
 	err := underLoad(ctx, l.server, l.client, func() (err error) {
 		if err := recordProfile(ctx, path, seconds); err != nil {
@@ -97,6 +101,7 @@ func (b *bench) profileUnder(ctx context.Context, l hookLoad, counted func(least
 	if err != nil {
 		return nil, err
 	}
+
 	if err := counted(seconds * leastRate); err != nil {
 		return nil, err
 	}

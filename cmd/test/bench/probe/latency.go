@@ -24,12 +24,14 @@ func (b *bench) latency(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	self, err := listenClocked()
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, self.port.Close()) }()
-	p, err := openProbe(ctx, mode, watched(self.Server, probe.ProtocolPostgres), watched(b.postgresStats, probe.ProtocolPostgres), watched(b.mariadb, probe.ProtocolMySQL))
+	p, err := openProbe(ctx, mode, watched(self.Server, probe.ProtocolPostgres), watched(b.postgresStats, probe.ProtocolPostgres),
+		watched(b.mariadb, probe.ProtocolMySQL))
 	if err != nil {
 		return err
 	}
@@ -42,6 +44,7 @@ func (b *bench) latency(ctx context.Context) (err error) {
 	if err := conn.ask("SET pg_stat_statements.track_planning = on"); err != nil {
 		return err
 	}
+
 	if err := b.sleeps(ctx, p, self, conn); err != nil {
 		return err
 	}
@@ -63,6 +66,7 @@ func (b *bench) sleeps(ctx context.Context, p *statementProbe, self *clocked, co
 		if err != nil {
 			return fmt.Errorf("a server here, %v: %w", d, err)
 		}
+
 		goal := 50*time.Microsecond + d/100
 		b.figures.MedianAtMost(name+"a server that times its own calls", off, "us", float64(goal.Microseconds()))
 		off, err = b.off(func() (timing, error) {
@@ -71,6 +75,7 @@ func (b *bench) sleeps(ctx context.Context, p *statementProbe, self *clocked, co
 		if err != nil {
 			return fmt.Errorf("PostgreSQL, %v: %w", d, err)
 		}
+
 		b.figures.Noted(name+"pg_stat_statements", "us", off...)
 		off, err = b.off(func() (timing, error) { return timeMariaDB(ctx, p, b.mariadb, d) })
 		if err != nil {
@@ -120,7 +125,8 @@ func timePostgres(ctx context.Context, p *statementProbe, conn *postgresConn, sq
 
 // ownTime is all that pg_stat_statements has of selects. A COPY is none.
 func ownTime(ctx context.Context, s *dbserver.Server) (time.Duration, error) {
-	answer, err := s.Query(ctx, "COPY (SELECT coalesce(sum(total_exec_time + total_plan_time), 0) FROM pg_stat_statements WHERE query ~* '^select') TO STDOUT")
+	answer, err := s.Query(ctx,
+		"COPY (SELECT coalesce(sum(total_exec_time + total_plan_time), 0) FROM pg_stat_statements WHERE query ~* '^select') TO STDOUT")
 	if err != nil {
 		return 0, err
 	}
@@ -132,7 +138,8 @@ func ownTime(ctx context.Context, s *dbserver.Server) (time.Duration, error) {
 func timeMariaDB(ctx context.Context, p *statementProbe, s *dbserver.Server, d time.Duration) (timing, error) {
 	var answer string
 	op, err := p.next(s, "select", func() (err error) {
-		answer, err = s.Query(ctx, fmt.Sprintf("SELECT @begin := SYSDATE(6), SLEEP(%v), TIMESTAMPDIFF(MICROSECOND, @begin, SYSDATE(6))", d.Seconds()))
+		answer, err = s.Query(ctx,
+			fmt.Sprintf("SELECT @begin := SYSDATE(6), SLEEP(%v), TIMESTAMPDIFF(MICROSECOND, @begin, SYSDATE(6))", d.Seconds()))
 		return err
 	})
 	if err != nil {
@@ -150,10 +157,12 @@ func (b *bench) largeResult(ctx context.Context, p *statementProbe, conn *postgr
 	if err != nil {
 		return err
 	}
+
 	var ratios []float64
 	for _, t := range times {
 		ratios = append(ratios, float64(t.ours)/float64(t.own))
 	}
+
 	b.figures.MedianAtMost("50,000 rows: time, of pg_stat_statements' own", ratios, "", 1.03)
 	b.figures.AtLeast("50,000 rows: the least of these", slices.Min(ratios), "", 1)
 	return nil
@@ -171,6 +180,7 @@ func (b *bench) slowClient(ctx context.Context, p *statementProbe) error {
 	if err := conn.Conn.(*net.TCPConn).SetReadBuffer(receiveBuffer); err != nil {
 		return fmt.Errorf("limit the client's buffer: %w", err)
 	}
+
 	const wait = 500 * time.Millisecond
 	var blocked, left []float64
 	for range b.pairs {
@@ -184,9 +194,11 @@ func (b *bench) slowClient(ctx context.Context, p *statementProbe) error {
 		if err != nil {
 			return err
 		}
+
 		blocked = append(blocked, float64(op.BlockedNanoseconds)/float64(wait))
 		left = append(left, float64(op.SumNanoseconds-op.BlockedNanoseconds)/float64(time.Millisecond))
 	}
+
 	b.figures.MedianAtLeast(fmt.Sprintf("a client that reads nothing for %v: shown as blocked, of that time", wait), blocked, "", 0.9)
 	b.figures.MedianAtMost("the same statement: time that is not the client's", left, "ms", float64(wait.Milliseconds())/5)
 	return nil

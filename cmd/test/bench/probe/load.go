@@ -42,7 +42,8 @@ type outcome struct {
 type load func(context.Context, *dbserver.Server, request) (outcome, error)
 
 func pgbenchCommand(ctx context.Context, s *dbserver.Server, args ...string) (*exec.Cmd, error) {
-	return dbserver.Command(ctx, s.Root, "", "pgbench", append(args, "-h", s.Address, "-p", strconv.Itoa(s.Port), "-U", "postgres", "postgres")...)
+	return dbserver.Command(ctx, s.Root, "", "pgbench",
+		append(args, "-h", s.Address, "-p", strconv.Itoa(s.Port), "-U", "postgres", "postgres")...)
 }
 
 func sysbenchCommand(ctx context.Context, s *dbserver.Server, args ...string) (*exec.Cmd, error) {
@@ -61,14 +62,17 @@ func pgbench(ctx context.Context, s *dbserver.Server, r request, scripts ...stri
 		args[6] = "prepared"
 	}
 	if r.statements > 0 {
-		args[7], args[8] = "-t", strconv.Itoa(max(1, r.statements/r.connections))
+		args[7] = "-t"
+		args[8] = strconv.Itoa(max(1, r.statements/r.connections))
 	}
+
 	for _, path := range scripts {
 		args = append(args, "-f", path)
 	}
 	if len(scripts) == 0 {
 		args = append(args, "-S")
 	}
+
 	cmd, err := pgbenchCommand(ctx, s, args...)
 	if err != nil {
 		return outcome{}, err
@@ -83,7 +87,9 @@ func selectOnly(ctx context.Context, s *dbserver.Server, r request) (outcome, er
 var sysbenchResult = regexp.MustCompile(`transactions: +(\d+) +\(([0-9.]+) per sec`)
 
 func pointSelect(ctx context.Context, s *dbserver.Server, r request) (outcome, error) {
-	args := []string{"--threads=" + strconv.Itoa(r.connections), "--events=" + strconv.Itoa(r.statements), "--time=" + strconv.Itoa(r.seconds)}
+	args := []string{
+		"--threads=" + strconv.Itoa(r.connections), "--events=" + strconv.Itoa(r.statements), "--time=" + strconv.Itoa(r.seconds),
+	}
 	if !r.prepared {
 		args = append(args, "--db-ps-mode=disable")
 	}
@@ -111,6 +117,7 @@ func play(cmd *exec.Cmd, s *dbserver.Server, result *regexp.Regexp) (outcome, er
 	if err != nil {
 		return outcome{}, err
 	}
+
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		return outcome{}, fmt.Errorf("%s: %w: %s", cmd.Args[0], err, out)
@@ -118,10 +125,12 @@ func play(cmd *exec.Cmd, s *dbserver.Server, result *regexp.Regexp) (outcome, er
 	if err := awaitChildren(s.PID, before.children); err != nil {
 		return outcome{}, err
 	}
+
 	m := result.FindSubmatch(out)
 	if m == nil {
 		return outcome{}, fmt.Errorf("%s printed no result: %s", cmd.Args[0], out)
 	}
+
 	n, err1 := strconv.Atoi(string(m[1]))
 	rate, err2 := strconv.ParseFloat(string(m[2]), 64)
 	return outcome{statements: n, rate: rate}, errors.Join(err1, err2)
@@ -141,11 +150,13 @@ func usage(pid int) (used, error) {
 	if err != nil {
 		return used{}, err
 	}
+
 	_, rest, _ := strings.Cut(string(b), ") ")
 	f := strings.Fields(rest)
 	if len(f) < 22 {
 		return used{}, fmt.Errorf("stat of process %d has %d fields", pid, len(f))
 	}
+
 	var n [5]int64
 	for i, field := range []int{11, 12, 13, 14, 21} { // utime, stime, cutime, cstime, rss, counted behind the command's name
 		n[i], err = strconv.ParseInt(f[field], 10, 64)
@@ -153,10 +164,12 @@ func usage(pid int) (used, error) {
 			return used{}, fmt.Errorf("read stat of process %d: %w", pid, err)
 		}
 	}
+
 	children, err := childrenOf(pid)
 	if err != nil {
 		return used{}, err
 	}
+
 	const tick = time.Second / 100 // USER_HZ
 	return used{
 		cpu: time.Duration(n[0]+n[1]+n[2]+n[3]) * tick, resident: float64(n[4]) * float64(os.Getpagesize()) / (1 << 20),
@@ -170,6 +183,7 @@ func childrenOf(pid int) (pids []int, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, field := range strings.Fields(string(b)) {
 		child, err := strconv.Atoi(field)
 		if err != nil {

@@ -61,7 +61,9 @@ func run() int {
 	for _, p := range parts() {
 		names = append(names, p.name)
 	}
-	flag.IntVar(&b.pairs, "pairs", 9, "pairs of runs, one with and one without the probe, and runs of each benchmark of code; fewer than 9 meet no goal")
+
+	flag.IntVar(&b.pairs, "pairs", 9,
+		"pairs of runs, one with and one without the probe, and runs of each benchmark of code; fewer than 9 meet no goal")
 	flag.IntVar(&b.seconds, "seconds", 4, "length of a run")
 	flag.IntVar(&b.statements, "statements", 10_000_000, "how many statements are counted and compared")
 	self, err := os.Executable()
@@ -69,8 +71,10 @@ func run() int {
 		fmt.Fprintf(os.Stderr, "bench: find own binary: %v\n", err)
 		return 1
 	}
+
 	program := flag.String("agent", filepath.Join(filepath.Dir(self), "mooring-agent"), "the agent to measure")
-	flag.StringVar(&b.baseline, "baseline", "", "the agent that the parts hooks and cost compare with; make bench-cost builds the last release's")
+	flag.StringVar(&b.baseline, "baseline", "",
+		"the agent that the parts hooks and cost compare with; make bench-cost builds the last release's")
 	flag.BoolVar(&b.together, "together", false, "in the part cost, attach both agents to the same load; for profiling on a busy machine")
 	only := flag.String("only", "", "the parts to run, of "+strings.Join(names, ",")+" (default: all, but cost only with -baseline)")
 	flag.Parse()
@@ -78,10 +82,12 @@ func run() int {
 	if *only == "" {
 		chosen = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "cost" && b.baseline == "" })
 	}
+
 	if slices.Contains(chosen, "cost") && b.baseline == "" {
 		fmt.Fprintln(os.Stderr, "bench: the part cost needs an agent to compare with: pass -baseline PATH, or run make bench-cost")
 		return 2
 	}
+
 	for _, name := range chosen {
 		if !slices.Contains(names, name) {
 			fmt.Fprintf(os.Stderr, "bench: no part %q: there are %s\n", name, strings.Join(names, ", "))
@@ -92,6 +98,7 @@ func run() int {
 		fmt.Fprintf(os.Stderr, "bench: at least one pair of runs of a second, and %d statements\n", leastStatements)
 		return 2
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	return lab.Run(ctx, "bench", func(ctx context.Context, dir string, figures *lab.Figures) error {
@@ -100,7 +107,9 @@ func run() int {
 			return err
 		}
 		b.agent = agent
-		b.dir, b.figures, b.programs = dir, figures, &rig.Group{Dir: dir}
+		b.dir = dir
+		b.figures = figures
+		b.programs = &rig.Group{Dir: dir}
 		return b.measure(ctx, chosen)
 	})
 }
@@ -113,6 +122,7 @@ func (b *bench) measure(ctx context.Context, chosen []string) (err error) {
 	if err := b.startServers(ctx, all); err != nil {
 		return err
 	}
+
 	var errs []error
 	for _, p := range parts() {
 		if !slices.Contains(chosen, p.name) || ctx.Err() != nil {

@@ -13,12 +13,17 @@ import (
 // Redis, and takes what its clients notice. Redis does nothing meanwhile: what it would use is no
 // price of a fault. The probe of statements is off, which has its own figures.
 func (b *bench) neighbour(ctx context.Context) error {
-	const alone, load, short = "--probe=off", "pgbench -S", 100 * time.Millisecond
+	const (
+		alone = "--probe=off"
+		load  = "pgbench -S"
+		short = 100 * time.Millisecond
+	)
 	noticed := func(a arm) error {
 		ratios, err := b.inTurns(ctx, load, a)
 		if err != nil {
 			return err
 		}
+
 		b.figures.MedianAtLeast(load+": throughput beside "+a.name+", of without", ratios, "", 0.995)
 		// Turns are too short for what is done every few seconds, and the machine too restless for a thousandth.
 		return a.around(func() error {
@@ -34,6 +39,7 @@ func (b *bench) neighbour(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		b.figures.Noted(load+": throughput beside nothing, of without: the error of the method", "", ratios...)
 		return errors.Join(
 			noticed(arm{"an agent that is ready for faults", 2 * time.Second, rest, func(during func() error) error {
@@ -65,10 +71,13 @@ func mooringUses(ctx context.Context, d time.Duration) (float64, error) {
 	if err := pause(ctx, time.Second); err != nil { // they have just begun
 		return 0, err
 	}
-	before, begun := ran(), time.Now()
+
+	before := ran()
+	begun := time.Now()
 	if err := pause(ctx, d); err != nil {
 		return 0, err
 	}
+
 	used := ran() - before
 	if used <= 0 {
 		return 0, errors.New("the kernel tells of no time that the agent has run")

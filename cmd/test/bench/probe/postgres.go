@@ -29,6 +29,7 @@ func dialPostgres(ctx context.Context, s *dbserver.Server) (*postgresConn, error
 	if err != nil {
 		return nil, fmt.Errorf("connect to PostgreSQL: %w", err)
 	}
+
 	c := &postgresConn{Conn: conn, server: s, in: bufio.NewReaderSize(conn, receiveBuffer)}
 	const parameters = "user\x00postgres\x00database\x00postgres\x00\x00"
 	hello := binary.BigEndian.AppendUint32(nil, uint32(8+len(parameters)))
@@ -57,6 +58,7 @@ func (c *postgresConn) answer() error {
 		if _, err := io.ReadFull(c.in, head[:]); err != nil {
 			return err
 		}
+
 		size := int(binary.BigEndian.Uint32(head[1:])) - 4
 		if head[0] == 'E' {
 			text, err := c.in.Peek(min(size, 200))

@@ -87,6 +87,7 @@ func (p *statementProbe) next(s *dbserver.Server, name string, ask func() error)
 	if err := ask(); err != nil {
 		return probe.Operation{}, err
 	}
+
 	for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(time.Millisecond) {
 		after, err := p.operation(s, name)
 		if err != nil {
@@ -101,6 +102,7 @@ func (p *statementProbe) next(s *dbserver.Server, name string, ask func() error)
 			}
 			return after, nil
 		}
+
 		if time.Now().After(deadline) {
 			return probe.Operation{}, fmt.Errorf("the probe has not seen the %s of server %d", name, s.Port)
 		}

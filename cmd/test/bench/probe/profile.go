@@ -59,6 +59,7 @@ func parseProfile(script string, pids []int) (p profile) {
 		if len(words) == 0 {
 			continue
 		}
+
 		pid, err := strconv.Atoi(words[0])
 		switch {
 		case err != nil || !slices.Contains(pids, pid):
@@ -89,6 +90,7 @@ func (p profile) String() string {
 	for _, function := range p {
 		samples[function]++
 	}
+
 	delete(samples, "")
 	names := slices.SortedFunc(maps.Keys(samples), func(a, b string) int { return samples[b] - samples[a] })
 	var out strings.Builder

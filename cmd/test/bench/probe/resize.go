@@ -28,7 +28,8 @@ const (
 	raises  = 300
 	// small and large are their CPU limits in millicores: all of them together are below the
 	// red line of a dense node with two processors.
-	small, large = 20, 40
+	small = 20
+	large = 40
 
 	cgroups = "/sys/fs/cgroup"
 )
@@ -50,16 +51,20 @@ func (b *bench) resize(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		s, err := dbserver.StartRedis(ctx, dbserver.Options{Root: b.redis.Root, Dir: fmt.Sprintf("/srv/%d", port), Address: "127.0.0.1", Port: port})
+
+		s, err := dbserver.StartRedis(ctx,
+			dbserver.Options{Root: b.redis.Root, Dir: fmt.Sprintf("/srv/%d", port), Address: "127.0.0.1", Port: port})
 		if err != nil {
 			return err
 		}
+
 		leave, err := lab.Apart(s.PID, resizedPrefix()+strconv.Itoa(i))
 		undo = append(undo, s.Stop, leave)
 		if err != nil {
 			return err
 		}
 	}
+
 	for _, node := range []struct {
 		name  string
 		flags []string
@@ -83,6 +88,7 @@ func (b *bench) raise(ctx context.Context, flags []string) (files, replies []flo
 	if err != nil {
 		return nil, nil, err
 	}
+
 	conn, err := grpc.NewClient("unix:"+b.agent.Socket, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return nil, nil, fmt.Errorf("reach the agent: %w", err)
@@ -92,6 +98,7 @@ func (b *bench) raise(ctx context.Context, flags []string) (files, replies []flo
 	if err != nil {
 		return nil, nil, errors.Join(err, program.Died())
 	}
+
 	for i := range raises {
 		one := &all[i%resized]
 		if err := os.WriteFile(one.file, []byte(quota(small)), 0); err != nil {
@@ -101,7 +108,8 @@ func (b *bench) raise(ctx context.Context, flags []string) (files, replies []flo
 		if err != nil {
 			return nil, nil, err
 		}
-		files, replies = append(files, milliseconds(file)), append(replies, milliseconds(reply))
+		files = append(files, milliseconds(file))
+		replies = append(replies, milliseconds(reply))
 	}
 	return files, replies, nil
 }
@@ -120,6 +128,7 @@ func findResized(ctx context.Context, agent agentpb.AgentClient) ([]limited, err
 		if err != nil {
 			return nil, fmt.Errorf("ask the agent: %w", err)
 		}
+
 		var all []limited
 		for _, in := range s.GetInstances() {
 			name := strings.TrimPrefix(in.GetCgroup(), "/")
@@ -132,6 +141,7 @@ func findResized(ctx context.Context, agent agentpb.AgentClient) ([]limited, err
 			}
 			all = append(all, limited{agent, in.GetId(), file})
 		}
+
 		if len(all) == resized {
 			return all, nil
 		}
@@ -164,6 +174,7 @@ func (l *limited) give(ctx context.Context, millicores int64) (file, reply time.
 			done = true
 		case <-time.After(100 * time.Microsecond):
 		}
+
 		has, rerr := os.ReadFile(l.file)
 		if f := strings.Fields(string(has)); file == 0 && len(f) > 0 && f[0] == quota(millicores) {
 			file = time.Since(begun)
@@ -172,6 +183,7 @@ func (l *limited) give(ctx context.Context, millicores int64) (file, reply time.
 			err = errors.Join(fmt.Errorf("the kernel has %q", has), rerr)
 		}
 	}
+
 	if err != nil {
 		return 0, 0, fmt.Errorf("give %s %dm: %w", l.instance, millicores, err)
 	}

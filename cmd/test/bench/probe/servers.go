@@ -32,6 +32,7 @@ func (b *bench) startServers(ctx context.Context, all bool) error {
 	if err != nil {
 		return err
 	}
+
 	for _, s := range []struct {
 		server **dbserver.Server
 		start  func(context.Context, dbserver.Options) (*dbserver.Server, error)
@@ -46,16 +47,19 @@ func (b *bench) startServers(ctx context.Context, all bool) error {
 		if !all && s.server != &b.postgres && s.server != &b.redis {
 			continue
 		}
+
 		port, err := rig.FreePort()
 		if err != nil {
 			return err
 		}
+
 		*s.server, err = s.start(ctx, dbserver.Options{
 			Root: root, Dir: filepath.Join("/srv", fmt.Sprint(port)), Address: "127.0.0.1", Port: port, Args: s.args,
 		})
 		if err != nil {
 			return err
 		}
+
 		b.started = append(b.started, *s.server)
 		if s.fill == nil {
 			continue
@@ -64,6 +68,7 @@ func (b *bench) startServers(ctx context.Context, all bool) error {
 			return err
 		}
 	}
+
 	if all {
 		_, err = b.postgresStats.Query(ctx, "CREATE EXTENSION pg_stat_statements")
 	}

@@ -27,6 +27,7 @@ func (b *bench) tax(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	local, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM, 0)
 	if err != nil {
 		return fmt.Errorf("make a socket pair: %w", err)
@@ -45,7 +46,8 @@ func (b *bench) tax(ctx context.Context) error {
 	}
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	added, base := make([][]float64, len(calls)), make([][]float64, len(calls))
+	added := make([][]float64, len(calls))
+	base := make([][]float64, len(calls))
 	for i := range b.pairs {
 		var ns [2][]float64 // without, with
 		for _, with := range [][2]int{{0, 1}, {1, 0}}[i%2] {
@@ -59,6 +61,7 @@ func (b *bench) tax(ctx context.Context) error {
 			added[n] = append(added[n], ns[1][n]-ns[0][n])
 		}
 	}
+
 	for n, c := range calls {
 		b.figures.Noted(c.name+": time of a call", "ns", base[n]...)
 		b.figures.Noted(c.name+": added by the probe ("+string(mode)+")", "ns", added[n]...)
@@ -69,7 +72,8 @@ func (b *bench) tax(ctx context.Context) error {
 // taxed times the calls, with the probe attached if so asked.
 func (b *bench) taxed(ctx context.Context, mode probe.Mode, with bool, calls []call) (ns []float64, err error) {
 	if with {
-		p, err := openProbe(ctx, mode, watched(b.postgres, probe.ProtocolPostgres), watched(b.mariadb, probe.ProtocolMySQL), watched(b.redis, probe.ProtocolRedis))
+		p, err := openProbe(ctx, mode, watched(b.postgres, probe.ProtocolPostgres), watched(b.mariadb, probe.ProtocolMySQL),
+			watched(b.redis, probe.ProtocolRedis))
 		if err != nil {
 			return nil, err
 		}
@@ -78,6 +82,7 @@ func (b *bench) taxed(ctx context.Context, mode probe.Mode, with bool, calls []c
 	if err := pause(ctx, rest); err != nil {
 		return nil, err
 	}
+
 	for _, c := range calls {
 		each, err := perCall(c)
 		if err != nil {
@@ -91,7 +96,10 @@ func (b *bench) taxed(ctx context.Context, mode probe.Mode, with bool, calls []c
 // perCall returns the time of a call in ns: that of the fastest of many short
 // loops, which nothing has interrupted.
 func perCall(c call) (float64, error) {
-	const loops, turns = 300, 200
+	const (
+		loops = 300
+		turns = 200
+	)
 	best := time.Hour
 	n := 0
 	for range loops {

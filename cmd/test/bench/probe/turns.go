@@ -41,14 +41,17 @@ func underLoad(ctx context.Context, s *dbserver.Server, client steady, do func()
 	if err != nil {
 		return err
 	}
+
 	var out bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &out
+	cmd.Stdout = &out
+	cmd.Stderr = &out
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", cmd.Args[0], err)
 	}
 	if err = pause(ctx, 2*time.Second); err == nil { // it connects, and warms the caches
 		err = do()
 	}
+
 	stop()
 	_ = cmd.Wait() // it was killed, or its state says what else
 	if cmd.ProcessState.Exited() {
@@ -115,6 +118,7 @@ func (b *bench) inTurns(ctx context.Context, load string, a arm) (ratios []float
 				return nil, err
 			}
 		}
+
 		fmt.Printf("%s %d:  without %.0f/s  beside %s %.0f/s\n", load, i+1, without.rate(), a.name, with.rate())
 		ratios = append(ratios, with.rate()/without.rate())
 	}

@@ -38,28 +38,38 @@ func serve(c *crowd, authority *apiserver.Authority) (port int, stop func(), err
 	if err != nil {
 		return 0, nil, err
 	}
+
 	own, err := tls.X509KeyPair(pair.Certificate, pair.Key)
 	if err != nil {
 		return 0, nil, fmt.Errorf("read the agents' certificate: %w", err)
 	}
+
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(authority.PEM) {
 		return 0, nil, errors.New("the authority's certificate cannot be read")
 	}
+
 	l, err := net.Listen("tcp4", "0.0.0.0:0")
 	if err != nil {
 		return 0, nil, fmt.Errorf("listen for the controller: %w", err)
 	}
+
 	a := &agents{byAddress: map[string]*node{}}
 	capabilities := capable()
 	for _, n := range c.nodes {
-		n.capabilities, n.news = capabilities, make(chan struct{})
+		n.capabilities = capabilities
+		n.news = make(chan struct{})
 		a.byAddress[n.address] = n
 	}
+
 	// As the agents have it, so that a connection costs here what it costs there.
-	s := grpc.NewServer(grpc.ReadBufferSize(4<<10), grpc.WriteBufferSize(4<<10), grpc.HeaderTableSize(0), grpc.Creds(credentials.NewTLS(&tls.Config{
-		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: roots,
-	})))
+	s := grpc.NewServer(grpc.ReadBufferSize(4<<10), grpc.WriteBufferSize(4<<10), grpc.HeaderTableSize(0),
+		grpc.Creds(credentials.NewTLS(&tls.Config{
+			MinVersion:   tls.VersionTLS13,
+			Certificates: []tls.Certificate{own},
+			ClientAuth:   tls.RequireAndVerifyClientCert,
+			ClientCAs:    roots,
+		})))
 	agentpb.RegisterAgentServer(s, a)
 	served := make(chan struct{})
 	go func() {
@@ -72,7 +82,11 @@ func serve(c *crowd, authority *apiserver.Authority) (port int, stop func(), err
 // History says that nothing much happened.
 func (a *agents) History(_ context.Context, r *agentpb.HistoryRequest) (*agentpb.HistoryReply, error) {
 	const length = 10 * time.Second
-	h := &agentpb.HistoryReply{Instance: r.GetInstance(), Engine: "postgresql", Remembered: timestamppb.New(r.GetSince().AsTime().Add(-time.Hour))}
+	h := &agentpb.HistoryReply{
+		Instance:   r.GetInstance(),
+		Engine:     "postgresql",
+		Remembered: timestamppb.New(r.GetSince().AsTime().Add(-time.Hour)),
+	}
 	for at := r.GetSince().AsTime(); at.Before(r.GetUntil().AsTime()); at = at.Add(length) {
 		h.Steps = append(h.Steps, &agentpb.HistoryStep{
 			Start: timestamppb.New(at), Length: durationpb.New(length), Statements: true, Calls: 12345,
@@ -145,6 +159,7 @@ func (a *agents) Watch(r *agentpb.WatchRequest, s grpc.ServerStreamingServer[age
 	if err != nil {
 		return err
 	}
+
 	n.mu.Lock()
 	n.connections++
 	n.mu.Unlock()
@@ -222,10 +237,12 @@ func (n *node) pool() *agentpb.Pool {
 	if n.lines == nil {
 		return nil
 	}
+
 	place := func(resource string, capacity int64, lines []float64) *agentpb.PoolPlace {
 		return &agentpb.PoolPlace{Resource: resource, Capacity: capacity, Blue: lines[0], Yellow: lines[1], Red: lines[2]}
 	}
-	cpu, memory := place("cpu", 1000*nodeCPUs, n.lines.GetCpu()), place("memory", nodeMemory, n.lines.GetMemory())
+	cpu := place("cpu", 1000*nodeCPUs, n.lines.GetCpu())
+	memory := place("memory", nodeMemory, n.lines.GetMemory())
 	for _, in := range n.instances {
 		cpu.Committed += in.GetResources().GetCpuMillicores()
 		memory.Committed += in.GetResources().GetMemoryLimitBytes()
@@ -239,6 +256,7 @@ func (n *node) apply(r *agentpb.ApplyRequest) (*agentpb.ApplyReply, error) {
 	if r.GetEpoch() < n.epoch {
 		return nil, status.Errorf(codes.FailedPrecondition, "epoch %d is older than %d", r.GetEpoch(), n.epoch)
 	}
+
 	n.epoch = r.GetEpoch()
 	switch {
 	case r.GetWithdraw():
@@ -263,18 +281,41 @@ func (n *node) follow(p *agentpb.Policy) {
 		return // only the unmatched pods have changed, and an agent's instances stay as they are
 	}
 
-	n.digest, n.lines, n.instances = p.GetDigest(), p.GetLines(), nil
+	n.digest = p.GetDigest()
+	n.lines = p.GetLines()
+	n.instances = nil
 	for _, d := range p.GetInstances() {
 		if !slices.ContainsFunc(n.pods, func(p *corev1.Pod) bool { return p.Namespace == d.GetNamespace() && p.Name == d.GetPod() }) {
 			continue
 		}
 		n.instances = append(n.instances, withMeasurements(&agentpb.Instance{
-			Id: d.GetNamespace() + "/" + d.GetPod() + "/server", Name: d.GetPod(), Namespace: d.GetNamespace(), Pod: d.GetPod(), PodUid: d.GetPodUid(),
-			Container: "server", Engine: d.GetEngine(), Cluster: d.GetCluster(), Role: d.GetRole(), Policy: d.GetPolicy(), Numa: d.GetNuma(),
-			Cgroup: "/kubepods.slice/kubepods-pod" + d.GetPodUid() + ".slice", CgroupVersion: 2, MainPid: 4242, Processes: 12, Ports: []uint32{5432},
-			DataDir: "/var/lib/postgresql/data", DataDevice: "259:3",
-			Load:      load(),
-			Resources: &agentpb.Resources{CpuMillicores: n.size(d.GetPodUid()), MemoryLimitBytes: 16 << 30, MemoryUsageBytes: 9 << 30, MemoryInUseBytes: 7 << 30, Cpus: "0-63", MemoryNodes: "0-1"},
+			Id:            d.GetNamespace() + "/" + d.GetPod() + "/server",
+			Name:          d.GetPod(),
+			Namespace:     d.GetNamespace(),
+			Pod:           d.GetPod(),
+			PodUid:        d.GetPodUid(),
+			Container:     "server",
+			Engine:        d.GetEngine(),
+			Cluster:       d.GetCluster(),
+			Role:          d.GetRole(),
+			Policy:        d.GetPolicy(),
+			Numa:          d.GetNuma(),
+			Cgroup:        "/kubepods.slice/kubepods-pod" + d.GetPodUid() + ".slice",
+			CgroupVersion: 2,
+			MainPid:       4242,
+			Processes:     12,
+			Ports:         []uint32{5432},
+			DataDir:       "/var/lib/postgresql/data",
+			DataDevice:    "259:3",
+			Load:          load(),
+			Resources: &agentpb.Resources{
+				CpuMillicores:    n.size(d.GetPodUid()),
+				MemoryLimitBytes: 16 << 30,
+				MemoryUsageBytes: 9 << 30,
+				MemoryInUseBytes: 7 << 30,
+				Cpus:             "0-63",
+				MemoryNodes:      "0-1",
+			},
 		}))
 	}
 	n.changed()
@@ -325,7 +366,9 @@ func (n *node) alter(uid string, change func(*agentpb.Instance)) {
 
 // load is what a busy instance does.
 func load() *agentpb.Load {
-	rate, none, cores := 1234.5, 0.0, 1.7
+	rate := 1234.5
+	none := 0.0
+	cores := 1.7
 	return &agentpb.Load{StatementsPerSecond: &rate, ErrorsPerSecond: &none, P99: durationpb.New(3 * time.Millisecond), CpuCores: &cores}
 }
 
@@ -342,13 +385,21 @@ func (n *node) find(uid string) *agentpb.Fault {
 func (n *node) fault(r *agentpb.ApplyRequest) *agentpb.ApplyReply {
 	f := n.find(r.GetUid())
 	if f == nil {
-		now, deadline := time.Now(), time.Now().Add(r.GetFault().GetDuration().AsDuration())
+		now := time.Now()
+		deadline := time.Now().Add(r.GetFault().GetDuration().AsDuration())
 		if last := r.GetFault().GetNotAfter(); last.IsValid() && last.AsTime().Before(deadline) {
 			deadline = last.AsTime()
 		}
+
 		f = &agentpb.Fault{
-			Uid: r.GetUid(), Kind: r.GetFault().GetKind(), Instance: r.GetInstance(), Params: r.GetFault().GetParams(), Phase: "active", Hits: 1,
-			Started: timestamppb.New(now), Deadline: timestamppb.New(deadline),
+			Uid:      r.GetUid(),
+			Kind:     r.GetFault().GetKind(),
+			Instance: r.GetInstance(),
+			Params:   r.GetFault().GetParams(),
+			Phase:    "active",
+			Hits:     1,
+			Started:  timestamppb.New(now),
+			Deadline: timestamppb.New(deadline),
 		}
 		if !r.GetDryRun() {
 			n.faults = append(n.faults, f)
@@ -356,10 +407,16 @@ func (n *node) fault(r *agentpb.ApplyRequest) *agentpb.ApplyReply {
 			n.changed()
 		}
 	}
+
 	if lease := r.GetFault().GetLease(); lease != nil && !r.GetDryRun() {
 		n.renew(f, lease)
 	}
-	return &agentpb.ApplyReply{Instance: r.GetInstance(), Fault: proto.Clone(f).(*agentpb.Fault), Changes: []string{"netem delay on the host's end of its veth pair"}}
+
+	return &agentpb.ApplyReply{
+		Instance: r.GetInstance(),
+		Fault:    proto.Clone(f).(*agentpb.Fault),
+		Changes:  []string{"netem delay on the host's end of its veth pair"},
+	}
 }
 
 // renew has f end when nothing more is heard of it for so long.
@@ -386,7 +443,10 @@ func (n *node) end(f *agentpb.Fault, reason string) {
 	if f.GetPhase() != "active" {
 		return
 	}
-	f.Phase, f.Reason, f.Verified, f.Ended = "ended", reason, true, timestamppb.Now()
+	f.Phase = "ended"
+	f.Reason = reason
+	f.Verified = true
+	f.Ended = timestamppb.Now()
 	n.changed()
 }
 

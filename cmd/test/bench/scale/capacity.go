@@ -53,7 +53,6 @@ func addUsage(in *agentpb.Instance) {
 
 	for ago := int64(days - 1); ago >= 0; ago-- {
 		then := func(now int64) int64 { return now * (100 - percent*ago) / 100 }
-
 		in.Profile.Days = append(in.Profile.Days, &agentpb.UsageDay{
 			Day:           today - int32(ago),
 			CpuMillicores: then(in.Profile.PeakMillicores),
@@ -66,7 +65,6 @@ func addUsage(in *agentpb.Instance) {
 // capacity times the overview of all namespaces, until it has all forecasts. The slowest run counts.
 func (m *measurement) capacity(ctx context.Context) error {
 	var slowest time.Duration
-
 	err := until(ctx, patience, func(ctx context.Context) error {
 		start := time.Now()
 
@@ -79,7 +77,8 @@ func (m *measurement) capacity(ctx context.Context) error {
 
 		rows := len(result.Instances) + len(result.Volumes) + result.Omitted
 		if len(result.Nodes) != len(m.nodes) || rows != 2*len(m.databases) || result.Unknown() > 0 {
-			incomplete := fmt.Errorf("the capacity has %d nodes, %d other rows and %d unknown resources", len(result.Nodes), rows, result.Unknown())
+			incomplete := fmt.Errorf("the capacity has %d nodes, %d other rows and %d unknown resources", len(result.Nodes), rows,
+				result.Unknown())
 
 			return errors.Join(incomplete, rest(ctx, 20*time.Second))
 		}
@@ -91,7 +90,6 @@ func (m *measurement) capacity(ctx context.Context) error {
 	}
 
 	m.most("kubectl mooring capacity -A", slowest.Seconds(), "s", 3)
-
 	return nil
 }
 
@@ -133,7 +131,6 @@ func (m *measurement) readCapacity(ctx context.Context) (*query.Capacity, error)
 	}
 
 	result := &query.Capacity{}
-
 	err = json.Unmarshal([]byte(out), result)
 	if err != nil {
 		return nil, fmt.Errorf("decode the capacity: %w", err)

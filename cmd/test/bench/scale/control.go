@@ -21,6 +21,7 @@ func startControlPlane(ctx context.Context, dir, crds string) (*apiserver.Server
 	if err = errors.Join(s.Authority.WriteTLSDir(s.Path("tls"), apiserver.Subject{Name: controllerName}), s.Up(ctx)); err == nil {
 		_, err = s.Kubectl(ctx, "apply", "--server-side", "-k", crds)
 	}
+
 	if err == nil {
 		_, err = s.Kubectl(ctx, "wait", "--for=condition=Established", "--timeout=5m", "crd", "--all")
 	}
@@ -44,6 +45,7 @@ func until(ctx context.Context, limit time.Duration, ask func(context.Context) e
 		if last == nil || ctx.Err() == nil { // not that the last question was cut off
 			last = err
 		}
+
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("not within %v: %w", limit, last)

@@ -32,7 +32,8 @@ const (
 	// cpus is the CPU limit of each.
 	cpus = 4
 	// nodeCPUs and nodeMemory, in bytes, are what a node has.
-	nodeCPUs, nodeMemory = 64, 512 << 30
+	nodeCPUs   = 64
+	nodeMemory = 512 << 30
 	// perPolicy is about how many instances one policy declares.
 	perPolicy = 250
 	// writers is how many objects are written at once.
@@ -56,8 +57,10 @@ type crowd struct {
 func newCrowd(nodes, perNode, others int) *crowd {
 	c := &crowd{others: others, policies: max(1, nodes*perNode/perPolicy)}
 	for i := range nodes {
-		c.nodes = append(c.nodes, &node{name: fmt.Sprintf("node-%05d", i), address: fmt.Sprintf("127.%d.%d.%d", 1+i/62500, i/250%250, 1+i%250)})
+		c.nodes = append(c.nodes,
+			&node{name: fmt.Sprintf("node-%05d", i), address: fmt.Sprintf("127.%d.%d.%d", 1+i/62500, i/250%250, 1+i%250)})
 	}
+
 	for i := range nodes * perNode / clusterSize {
 		for m := range clusterSize {
 			role := "replica"
@@ -74,7 +77,10 @@ func newCrowd(nodes, perNode, others int) *crowd {
 
 // newSmallCrowd is small enough for a real API server.
 func newSmallCrowd(nodes int) *crowd {
-	const instances, others = 5, 20
+	const (
+		instances = 5
+		others    = 20
+	)
 	return newCrowd(nodes, instances, others)
 }
 
@@ -90,14 +96,19 @@ func namespace(policy int) string { return fmt.Sprintf("team-%03d", policy) }
 
 // database is the outline of an instance's pod, which a bank completes.
 func database(namespace, name, cluster, role, node string) *corev1.Pod {
-	limits := corev1.ResourceList{corev1.ResourceCPU: *resource.NewQuantity(cpus, resource.DecimalSI), corev1.ResourceMemory: resource.MustParse("16Gi")}
+	limits := corev1.ResourceList{
+		corev1.ResourceCPU:    *resource.NewQuantity(cpus, resource.DecimalSI),
+		corev1.ResourceMemory: resource.MustParse("16Gi"),
+	}
 	p := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: namespace, Name: name, Labels: map[string]string{"app": "orders", "cluster": cluster, "role": role},
 			Annotations: map[string]string{"operator.example/last-applied": strings.Repeat("0123456789abcdef", 128)},
 		},
 		Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{
-			Name: "server", Image: "registry.example/postgresql:17", Resources: corev1.ResourceRequirements{Limits: limits, Requests: limits.DeepCopy()},
+			Name:      "server",
+			Image:     "registry.example/postgresql:17",
+			Resources: corev1.ResourceRequirements{Limits: limits, Requests: limits.DeepCopy()},
 		}}},
 	}
 	return p
@@ -116,8 +127,15 @@ func (c *crowd) bystander(i int) *corev1.Pod {
 
 func agentPod(n *node) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: system, Name: "mooring-agent-" + n.name, Labels: map[string]string{"app.kubernetes.io/name": "mooring-agent"}},
-		Spec:       corev1.PodSpec{NodeName: n.name, Containers: []corev1.Container{{Name: "agent", Image: "registry.example/mooring-agent:1"}}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: system,
+			Name:      "mooring-agent-" + n.name,
+			Labels:    map[string]string{"app.kubernetes.io/name": "mooring-agent"},
+		},
+		Spec: corev1.PodSpec{
+			NodeName:   n.name,
+			Containers: []corev1.Container{{Name: "agent", Image: "registry.example/mooring-agent:1"}},
+		},
 	}
 }
 
@@ -163,17 +181,23 @@ func (c *crowd) settle(ctx context.Context) error {
 			return fmt.Errorf("make namespace: %w", err)
 		}
 	}
+
 	byName := map[string]*node{}
 	for _, n := range c.nodes {
 		byName[n.name] = n
 	}
+
 	// The API server resizes no pod beyond what its node has.
 	room := nodeRoom()
 	if err := c.write(ctx, len(c.nodes), func(i int) error {
-		return c.kube.Create(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: c.nodes[i].name}, Status: corev1.NodeStatus{Capacity: room, Allocatable: room}})
+		return c.kube.Create(ctx, &corev1.Node{
+			ObjectMeta: metav1.ObjectMeta{Name: c.nodes[i].name},
+			Status:     corev1.NodeStatus{Capacity: room, Allocatable: room},
+		})
 	}); err != nil {
 		return fmt.Errorf("make nodes: %w", err)
 	}
+
 	if err := c.write(ctx, len(c.databases), func(i int) error {
 		return c.run(ctx, c.databases[i], podAddress(i))
 	}); err != nil {
@@ -184,6 +208,7 @@ func (c *crowd) settle(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	for _, p := range c.databases {
 		byName[p.Spec.NodeName].host(p)
 	}
@@ -207,6 +232,7 @@ func (c *crowd) run(ctx context.Context, p *corev1.Pod, ip string) error {
 	if err := c.kube.Create(ctx, p); err != nil {
 		return fmt.Errorf("make pod: %w", err)
 	}
+
 	p.Status = corev1.PodStatus{
 		Phase: corev1.PodRunning, PodIP: ip, PodIPs: []corev1.PodIP{{IP: ip}},
 		Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
@@ -236,12 +262,14 @@ func (c *crowd) write(ctx context.Context, n int, do func(int) error) error {
 			}
 		})
 	}
+
 	for i := 0; i < n && ctx.Err() == nil; i++ {
 		select {
 		case next <- i:
 		case <-ctx.Done():
 		}
 	}
+
 	close(next)
 	all.Wait()
 	return context.Cause(ctx)

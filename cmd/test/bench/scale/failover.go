@@ -52,13 +52,15 @@ func (m *measurement) experiment(ctx context.Context) error {
 			}
 		}
 		if inForce < len(targets) {
-			return errors.Join(fmt.Errorf("the fault is active on %d of %d targets", inForce, len(targets)), m.stands(ctx, e, v1alpha1.ExperimentActive), m.api.Died())
+			return errors.Join(fmt.Errorf("the fault is active on %d of %d targets", inForce, len(targets)),
+				m.stands(ctx, e, v1alpha1.ExperimentActive), m.api.Died())
 		}
 		return nil
 	}); err != nil {
 		return err
 	}
-	m.most(fmt.Sprintf("from an experiment's creation until its fault is in force on %d targets", len(targets)), last.Sub(begun).Seconds(), "s", 1)
+	m.most(fmt.Sprintf("from an experiment's creation until its fault is in force on %d targets", len(targets)),
+		last.Sub(begun).Seconds(), "s", 1)
 	if err := until(ctx, patience, func(ctx context.Context) error { return m.stands(ctx, e, v1alpha1.ExperimentActive) }); err != nil {
 		return err
 	}
@@ -74,6 +76,7 @@ func (m *measurement) stands(ctx context.Context, e *v1alpha1.ChaosExperiment, p
 	if now.Status.Phase == phase {
 		return nil
 	}
+
 	text := fmt.Sprintf("the experiment is %s and not %s", now.Status.Phase, phase)
 	for _, c := range now.Status.Conditions {
 		text += "; " + c.Reason + ": " + c.Message
@@ -87,6 +90,7 @@ func (m *measurement) takeover(ctx context.Context, e *v1alpha1.ChaosExperiment,
 	for _, n := range targets {
 		epoch = max(epoch, n.told())
 	}
+
 	killed := time.Now()
 	if err := leader.Kill(); err != nil {
 		return err
@@ -105,16 +109,19 @@ func (m *measurement) takeover(ctx context.Context, e *v1alpha1.ChaosExperiment,
 	}); err != nil {
 		return err
 	}
+
 	m.most("from the leader's death until the next controller has renewed every lease", time.Since(killed).Seconds(), "s", 15)
 	if err := until(ctx, patience, func(ctx context.Context) error { return m.stands(ctx, e, v1alpha1.ExperimentRecovered) }); err != nil {
 		return err
 	}
+
 	early := 0
 	for _, n := range targets {
 		if _, reasons, _ := n.under(); len(reasons) != 1 || reasons[0] != "deadline" {
 			early++
 		}
 	}
+
 	m.most("faults that ended before their deadline by that", float64(early), "", 0)
 	return nil
 }
@@ -127,6 +134,7 @@ func (m *measurement) lag(policy int) *v1alpha1.ChaosExperiment {
 			pods = append(pods, p.Name)
 		}
 	}
+
 	all := percent(100)
 	return &v1alpha1.ChaosExperiment{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace(policy), Name: "lag"},

@@ -40,11 +40,13 @@ next:
 		if !ok || rest == "" || rest[0] != '{' && rest[0] != ' ' {
 			continue
 		}
+
 		for _, l := range labels {
 			if !strings.Contains(rest, l) {
 				continue next
 			}
 		}
+
 		fields := strings.Fields(rest[strings.LastIndexByte(rest, '}')+1:])
 		if len(fields) == 0 {
 			continue

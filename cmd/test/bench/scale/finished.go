@@ -14,7 +14,10 @@ import (
 )
 
 // Each database cluster with a past has this much finished work.
-const pastResizes, pastExperiments = 10, 5
+const (
+	pastResizes     = 10
+	pastExperiments = 5
+)
 
 // addFinishedWork gives every other large namespace a past, starting with the first. It writes to etcd, which is
 // twenty times faster.

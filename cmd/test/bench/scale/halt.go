@@ -26,18 +26,27 @@ func (m *measurement) halt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	m.breakByHand("by-hand")
-	faults, begun := m.inForce(), time.Now()
-	c := &v1alpha1.MooringConfig{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName}, Spec: v1alpha1.MooringConfigSpec{Chaos: v1alpha1.ChaosConfig{Halt: true}}}
+	faults := m.inForce()
+	begun := time.Now()
+	c := &v1alpha1.MooringConfig{
+		ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName},
+		Spec:       v1alpha1.MooringConfigSpec{Chaos: v1alpha1.ChaosConfig{Halt: true}},
+	}
 	if err := m.kube.Create(ctx, c); err != nil {
 		return fmt.Errorf("set the kill switch: %w", err)
 	}
+
 	if err := until(ctx, patience, m.noneInForce); err != nil {
 		return err
 	}
+
 	m.most(fmt.Sprintf("from the kill switch until %d faults on all nodes are over", faults), time.Since(begun).Seconds(), "s", 5)
 	for _, e := range all {
-		if err := until(ctx, patience, func(ctx context.Context) error { return m.stands(ctx, e, v1alpha1.ExperimentAborted) }); err != nil {
+		if err := until(ctx, patience, func(ctx context.Context) error {
+			return m.stands(ctx, e, v1alpha1.ExperimentAborted)
+		}); err != nil {
 			return err
 		}
 	}
@@ -50,12 +59,14 @@ func (m *measurement) breakEverywhere(ctx context.Context) ([]*v1alpha1.ChaosExp
 	var all []*v1alpha1.ChaosExperiment
 	for policy := range m.policies {
 		e := m.lag(policy)
-		e.Name, e.Spec.Duration = "everywhere", metav1.Duration{Duration: everywhere}
+		e.Name = "everywhere"
+		e.Spec.Duration = metav1.Duration{Duration: everywhere}
 		if err := m.kube.Create(ctx, e); err != nil {
 			return nil, fmt.Errorf("make experiment: %w", err)
 		}
 		all = append(all, e)
 	}
+
 	for _, e := range all {
 		if err := until(ctx, patience, func(ctx context.Context) error {
 			return errors.Join(m.stands(ctx, e, v1alpha1.ExperimentActive), m.api.Died())
@@ -71,7 +82,10 @@ func (m *measurement) breakEverywhere(ctx context.Context) ([]*v1alpha1.ChaosExp
 func (m *measurement) breakByHand(uid string) {
 	for _, n := range m.nodes {
 		n.mu.Lock()
-		n.fault(&agentpb.ApplyRequest{Uid: uid, Desired: &agentpb.ApplyRequest_Fault{Fault: &agentpb.FaultSpec{Kind: "freeze", Duration: durationpb.New(everywhere)}}})
+		n.fault(&agentpb.ApplyRequest{
+			Uid:     uid,
+			Desired: &agentpb.ApplyRequest_Fault{Fault: &agentpb.FaultSpec{Kind: "freeze", Duration: durationpb.New(everywhere)}},
+		})
 		n.mu.Unlock()
 	}
 }
@@ -98,19 +112,23 @@ func (m *measurement) haltAgents(ctx context.Context) error {
 	if err := m.api.Process.Kill(); err != nil {
 		return err
 	}
+
 	m.breakByHand("by-hand-again")
 	args := []string{"fault", "stop", "--all", "--tls-dir", m.api.Path("tls")}
 	for _, n := range m.nodes {
 		args = append(args, "--agents", fmt.Sprintf("%s:%d", n.address, m.port))
 	}
+
 	begun := time.Now()
 	if _, err := rig.Run(exec.CommandContext(ctx, filepath.Join(m.bin, "mooringctl"), args...)); err != nil {
 		return fmt.Errorf("have the agents end their faults: %w", err)
 	}
+
 	took := time.Since(begun).Seconds()
 	if err := m.noneInForce(ctx); err != nil {
 		return err
 	}
+
 	m.most("until mooringctl has ended a fault on each of them without an API server", took, "s", 5)
 	return nil
 }

@@ -21,7 +21,8 @@ import (
 // withMeasurements adds what an inspection and the fleet page read. The values vary, so that a reply compresses
 // as a real one would.
 func withMeasurements(in *agentpb.Instance) *agentpb.Instance {
-	in.LocalShare, in.Diagnosis = new(1-rand.Float64()/4), &agentpb.Diagnosis{}
+	in.LocalShare = new(1 - rand.Float64()/4)
+	in.Diagnosis = &agentpb.Diagnosis{}
 	in.Recent = &agentpb.Recent{
 		Length: durationpb.New(10 * time.Minute), ThrottledShare: new(rand.Float64() / 9),
 		Requests: rand.Uint64N(1e7), Unread: &agentpb.Unread{}, OldestTransaction: durationpb.New(rand.N(time.Minute)),
@@ -29,6 +30,7 @@ func withMeasurements(in *agentpb.Instance) *agentpb.Instance {
 	for usual := 8 * rand.Float32(); len(in.Recent.Trend) < 20; {
 		in.Recent.Trend = append(in.Recent.Trend, usual*(1+rand.Float32()))
 	}
+
 	in.Recent.ShardLoad = shardLoad()
 	available := rand.Int64N(1 << 40)
 	in.Volumes = []*agentpb.Volume{{
@@ -41,12 +43,17 @@ func withMeasurements(in *agentpb.Instance) *agentpb.Instance {
 
 // shardLoad is the largest summary that an agent sends. The clusters of a policy are its shards, and none stands out.
 func shardLoad() *agentpb.ShardLoad {
-	const digests, waitClasses, seconds = 25, 7, 30
+	const (
+		digests     = 25
+		waitClasses = 7
+		seconds     = 30
+	)
 	about := func(v float32) float32 { return v * (1 + rand.Float32()/2) }
 	l := &agentpb.ShardLoad{Length: seconds, CallsPerSecond: about(1000), RowsPerCall: make([]float32, digests)}
 	for range waitClasses {
 		l.Waits = append(l.Waits, about(0.0002))
 	}
+
 	for digest := range uint64(digests) {
 		l.Digests = append(l.Digests, digest)
 		l.Calls = append(l.Calls, l.CallsPerSecond*seconds/digests)
@@ -63,21 +70,25 @@ func (m *measurement) inspect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	m.most("kubectl mooring inspect -A", time.Since(start).Seconds(), "s", 10)
 	var result query.Inspection
 	if err := json.Unmarshal([]byte(out), &result); err != nil {
 		return fmt.Errorf("decode the inspection: %w", err)
 	}
+
 	measured := 0
 	for _, c := range result.Clusters {
 		if strings.Contains(c.ChecksWith(query.CheckPassed), "limits") {
 			measured++
 		}
 	}
+
 	want := len(m.databases) / clusterSize
 	if measured != want {
 		return fmt.Errorf("only %d of %d clusters were inspected with measurements", measured, want)
 	}
+
 	return until(ctx, patience, func(ctx context.Context) error {
 		metrics, err := scrape(ctx, m.leader.metrics)
 		if n := strings.Count(metrics, "\nmooring_controller_inspection_score{"); err == nil && n != want {

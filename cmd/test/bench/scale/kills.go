@@ -39,6 +39,7 @@ func (m *measurement) kill(ctx context.Context, times int) error {
 	if err := t.kube.Create(ctx, slowReplica()); err != nil {
 		return fmt.Errorf("make template: %w", err)
 	}
+
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
@@ -60,6 +61,7 @@ func (m *measurement) kill(ctx context.Context, times int) error {
 		if err != nil {
 			return err
 		}
+
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -70,19 +72,23 @@ func (m *measurement) kill(ctx context.Context, times int) error {
 		if err := c.Kill(); err != nil {
 			return err
 		}
+
 		if n%10 == 0 {
 			m.say("killed %d times", n)
 		}
 	}
+
 	enough()
 	<-asked
 	if _, err := m.controller("controller", "--leader-elect=false"); err != nil {
 		return err
 	}
+
 	m.say("the controller was killed %d times, and lives on; people had asked for %d things meanwhile", times, t.made)
 	if err := t.drain(ctx); err != nil {
 		return err
 	}
+
 	m.figures.AtLeast("the controller was killed", float64(times), "times", 1)
 	return t.judge(ctx)
 }
@@ -95,6 +101,7 @@ func (t *turmoil) people(ctx context.Context) error {
 			return nil
 		case <-time.After(between):
 		}
+
 		o := t.wish(t.made)
 		if err := t.kube.Create(ctx, o); err != nil {
 			return fmt.Errorf("ask for something: %w", err)
@@ -131,8 +138,11 @@ func (t *turmoil) wish(n int) client.Object {
 		}}
 	case 5:
 		return &v1alpha1.ChaosWorkflow{ObjectMeta: name, Spec: v1alpha1.ChaosWorkflowSpec{
-			Experiments: []v1alpha1.WorkflowExperiment{{Name: "one", Template: drill, Policy: "orders", Cluster: cluster(0)}, {Name: "other", Template: drill, Policy: "orders", Cluster: cluster(1)}},
-			Steps:       []v1alpha1.WorkflowStep{{Name: "first", Run: []string{"one"}}, {Name: "both", Run: []string{"one", "other"}}},
+			Experiments: []v1alpha1.WorkflowExperiment{
+				{Name: "one", Template: drill, Policy: "orders", Cluster: cluster(0)},
+				{Name: "other", Template: drill, Policy: "orders", Cluster: cluster(1)},
+			},
+			Steps: []v1alpha1.WorkflowStep{{Name: "first", Run: []string{"one"}}, {Name: "both", Run: []string{"one", "other"}}},
 			// The simulated servers have no clients, so no step passes.
 			OnFailure: v1alpha1.FailureContinue,
 		}}
@@ -145,6 +155,7 @@ func (t *turmoil) wish(n int) client.Object {
 			Duration:    metav1.Duration{Duration: time.Minute},
 		}}
 	}
+
 	count := intstr.FromInt32(1 + rand.Int32N(2))
 	e := &v1alpha1.ChaosExperiment{ObjectMeta: name, Spec: v1alpha1.ChaosExperimentSpec{
 		Target:   v1alpha1.ChaosTarget{Policy: "orders", Cluster: cluster(rand.IntN(2)), Count: &count},
@@ -161,7 +172,11 @@ func slowReplica() *v1alpha1.ChaosTemplate {
 	return &v1alpha1.ChaosTemplate{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace(0), Name: drill},
 		Spec: v1alpha1.ChaosTemplateSpec{
-			Guidance: v1alpha1.Guidance{Proves: "clients bear a slow replica", Expect: "nothing fails", Emergency: []string{"kubectl mooring chaos stop"}},
+			Guidance: v1alpha1.Guidance{
+				Proves:    "clients bear a slow replica",
+				Expect:    "nothing fails",
+				Emergency: []string{"kubectl mooring chaos stop"},
+			},
 			Experiment: v1alpha1.TemplateExperiment{
 				Target:   v1alpha1.TemplateTarget{Role: v1alpha1.Replica},
 				Fault:    v1alpha1.Fault{NetworkDelay: &v1alpha1.NetworkDelay{Delay: metav1.Duration{Duration: 100 * time.Millisecond}}},

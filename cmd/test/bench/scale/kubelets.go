@@ -46,15 +46,19 @@ func (c *crowd) kubelets() *kubelets {
 func (k *kubelets) work(ctx context.Context, namespace string) error {
 	// What the API server has in memory is enough: it tells what happens from there on.
 	var pods corev1.PodList
-	if err := k.kube.List(ctx, &pods, client.InNamespace(namespace), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}); err != nil {
+	if err := k.kube.List(ctx, &pods, client.InNamespace(namespace),
+		&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}); err != nil {
 		return fmt.Errorf("list pods: %w", err)
 	}
+
 	for i := range pods.Items {
 		if err := k.see(ctx, watch.Event{Type: watch.Added, Object: &pods.Items[i]}); err != nil {
 			return err
 		}
 	}
-	w, err := k.kube.Watch(ctx, &corev1.PodList{}, client.InNamespace(namespace), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: pods.ResourceVersion}})
+
+	w, err := k.kube.Watch(ctx, &corev1.PodList{}, client.InNamespace(namespace),
+		&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: pods.ResourceVersion}})
 	if err != nil {
 		return fmt.Errorf("watch pods: %w", err)
 	}
@@ -84,17 +88,20 @@ func (k *kubelets) see(ctx context.Context, e watch.Event) error {
 	case p.DeletionTimestamp != nil:
 		return client.IgnoreNotFound(k.kube.Delete(ctx, p, client.GracePeriodSeconds(0), client.Preconditions{UID: &p.UID}))
 	}
+
 	wanted := p.Spec.Containers[0].Resources
 	size := wanted.Limits.Cpu().MilliValue()
 	k.mu.Lock()
 	if all := k.sizes[p.UID]; len(all) == 0 || all[len(all)-1] != size {
 		k.sizes[p.UID] = append(all, size)
 	}
+
 	k.mu.Unlock()
 	refused := strings.HasSuffix(p.Name, tooMany) && size%2 == 1
 	if !refused {
 		k.byName[p.Spec.NodeName].resized(string(p.UID), size)
 	}
+
 	err := retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		var now corev1.Pod
 		if err := k.kube.Get(ctx, client.ObjectKeyFromObject(p), &now); err != nil {
@@ -103,15 +110,23 @@ func (k *kubelets) see(ctx context.Context, e watch.Event) error {
 		if now.UID != p.UID || len(now.Status.ContainerStatuses) == 0 {
 			return nil // gone, or about to be said to run
 		}
+
 		old := now.DeepCopy()
-		now.Status.Conditions = slices.DeleteFunc(now.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodResizePending })
+		now.Status.Conditions = slices.DeleteFunc(now.Status.Conditions, func(c corev1.PodCondition) bool {
+			return c.Type == corev1.PodResizePending
+		})
 		if refused {
 			now.Status.Conditions = append(now.Status.Conditions, corev1.PodCondition{
-				Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: corev1.PodReasonInfeasible, ObservedGeneration: p.Generation, Message: "Node didn't have enough capacity",
+				Type:               corev1.PodResizePending,
+				Status:             corev1.ConditionTrue,
+				Reason:             corev1.PodReasonInfeasible,
+				ObservedGeneration: p.Generation,
+				Message:            "Node didn't have enough capacity",
 			})
 		} else {
 			now.Status.ContainerStatuses[0].Resources = &wanted
 		}
+
 		if equality.Semantic.DeepEqual(old.Status, now.Status) {
 			return nil
 		}

@@ -42,6 +42,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "scale:", err)
 		return 2
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	var figures lab.Figures
@@ -51,6 +52,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "scale:", err)
 		return 1
 	}
+
 	if !figures.OK() {
 		return 1
 	}
@@ -65,7 +67,8 @@ func parse(args []string, w io.Writer) (options, error) {
 	selected := f.String("rows", rowNames(), "what to measure, with commas")
 	f.DurationVar(&o.quiet, "quiet", time.Minute, "for how long the controller is watched while nothing happens")
 	f.IntVar(&o.events, "events", 100000, "how many events a storm has, in which databases fail and return")
-	f.IntVar(&o.kills, "kills", 0, "kill the controller so many times while databases are broken and resized, instead of measuring its costs")
+	f.IntVar(&o.kills, "kills", 0,
+		"kill the controller so many times while databases are broken and resized, instead of measuring its costs")
 	f.StringVar(&o.bin, "bin", "bin", "folder of mooring-controller and mooringctl")
 	f.StringVar(&o.crds, "crds", "deploy/crds", "folder of the custom resource definitions")
 	f.BoolVar(&o.keep, "keep", false, "keep logs and data, and say where they are")

@@ -39,10 +39,12 @@ func (m *measurement) costs(ctx context.Context, c *instance) (costs, error) {
 	if err != nil {
 		return costs{}, err
 	}
+
 	server, err := m.api.Kubectl(ctx, "get", "--raw", "/metrics")
 	if err != nil {
 		return costs{}, err
 	}
+
 	out := costs{cpu: sum(own, "process_cpu_seconds_total"), memory: sum(own, "process_resident_memory_bytes")}
 	for _, verb := range []string{"POST", "PUT", "PATCH", "APPLY", "DELETE"} {
 		out.writes += sum(server, "apiserver_request_total", `verb="`+verb+`"`)

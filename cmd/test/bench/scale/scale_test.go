@@ -28,7 +28,8 @@ func TestWrongUsage(t *testing.T) {
 func TestClustersAreSpreadOverNodes(t *testing.T) {
 	c := newCrowd(100, 5, 0)
 	require.Len(t, c.databases, 500)
-	nodes, clusters := map[string]int{}, map[string]map[string]bool{}
+	nodes := map[string]int{}
+	clusters := map[string]map[string]bool{}
 	for _, p := range c.databases {
 		nodes[p.Spec.NodeName]++
 		name := p.Labels["cluster"]
@@ -37,12 +38,15 @@ func TestClustersAreSpreadOverNodes(t *testing.T) {
 		}
 		clusters[name][p.Spec.NodeName] = true
 	}
+
 	for node, n := range nodes {
 		require.Equal(t, 5, n, node)
 	}
+
 	for name, on := range clusters {
 		require.Len(t, on, clusterSize, name)
 	}
+
 	addresses := map[string]bool{}
 	for _, n := range newCrowd(20000, 1, 0).nodes {
 		addresses[n.address] = true
@@ -59,12 +63,15 @@ func TestNodesHaveCapacityForResizes(t *testing.T) {
 	for i := range c.others * len(c.nodes) {
 		pods = append(pods, c.bystander(i))
 	}
-	millicores, memory := map[string]int64{}, map[string]int64{}
+
+	millicores := map[string]int64{}
+	memory := map[string]int64{}
 	for _, p := range pods {
 		requests := p.Spec.Containers[0].Resources.Requests
 		millicores[p.Spec.NodeName] += requests.Cpu().MilliValue()
 		memory[p.Spec.NodeName] += requests.Memory().Value()
 	}
+
 	for _, n := range c.nodes {
 		require.Less(t, millicores[n.name], int64(1000*nodeCPUs), n.name)
 		require.Less(t, memory[n.name], int64(nodeMemory), n.name)

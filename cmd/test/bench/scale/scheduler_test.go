@@ -93,12 +93,17 @@ func newScheduling(t *testing.T) *scheduling {
 		_, err := s.api.Kubectl(t.Context(), "label", "node", n.name, "tier=core", "name="+n.name)
 		require.NoError(t, err)
 	}
+
 	pool := &v1alpha1.NodePool{ObjectMeta: metav1.ObjectMeta{Name: "core"}, Spec: v1alpha1.NodePoolSpec{
 		NodeSelector: metav1.LabelSelector{MatchLabels: map[string]string{"tier": "core"}},
 		CPU:          v1alpha1.PoolLines{Blue: 60, Yellow: 75, Red: 90}, Memory: v1alpha1.PoolLines{Blue: 10, Yellow: 80, Red: 88},
 	}}
 	s.create(pool)
-	s.create(&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "local"}, Provisioner: "test", VolumeBindingMode: new(storagev1.VolumeBindingWaitForFirstConsumer)})
+	s.create(&storagev1.StorageClass{
+		ObjectMeta:        metav1.ObjectMeta{Name: "local"},
+		Provisioner:       "test",
+		VolumeBindingMode: new(storagev1.VolumeBindingWaitForFirstConsumer),
+	})
 	s.startExtender()
 	s.await("the pool's lines are in force", func() error {
 		if err := s.kube.Get(t.Context(), client.ObjectKeyFromObject(pool), pool); err != nil || pool.Status.Applied != clusterSize {
@@ -112,7 +117,8 @@ func newScheduling(t *testing.T) *scheduling {
 // startExtender starts the controller, and a scheduler that asks it.
 func (s *scheduling) startExtender() {
 	own := agentPod(s.nodes[0])
-	own.Name, own.Labels = "first", nil
+	own.Name = "first"
+	own.Labels = nil
 	require.NoError(s.t, s.crowd.run(s.t.Context(), own, "10.0.0.7"))
 	dir := s.t.TempDir()
 	require.NoError(s.t, s.api.Authority.WriteTLSDir(dir, apiserver.Subject{Name: "mooring-extender", DNS: []string{"mooring-extender"}}))
@@ -121,7 +127,8 @@ func (s *scheduling) startExtender() {
 	at := fmt.Sprintf("127.0.0.1:%d", port)
 	shipped, err := os.ReadFile("../../../../deploy/components/extender/scheduler.yaml")
 	require.NoError(s.t, err)
-	config := strings.NewReplacer("CLUSTER-IP", at, "/etc/kubernetes/mooring", s.api.Path("tls"), "/etc/kubernetes/scheduler.conf", s.api.Kubeconfig,
+	config := strings.NewReplacer("CLUSTER-IP", at, "/etc/kubernetes/mooring", s.api.Path("tls"), "/etc/kubernetes/scheduler.conf",
+		s.api.Kubeconfig,
 		"httpTimeout: 1s", "httpTimeout: 30s", // a busy machine is not to look like a controller that is away
 	).Replace(string(shipped))
 	require.NoError(s.t, os.WriteFile(dir+"/scheduler.yaml", []byte(config), 0o600))
@@ -158,7 +165,12 @@ func (s *scheduling) pod(name, memory, node string, claim *corev1.PersistentVolu
 	size := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("1"), corev1.ResourceMemory: resource.MustParse(memory)}
 	p.Spec.Containers[0].Resources = corev1.ResourceRequirements{Limits: size}
 	p.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}} // no kubelet says that its node is ready
-	p.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name}}}}
+	p.Spec.Volumes = []corev1.Volume{
+		{
+			Name:         "data",
+			VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name}},
+		},
+	}
 	if node != "" {
 		p.Spec.NodeSelector = map[string]string{"name": node}
 	}
@@ -166,10 +178,11 @@ func (s *scheduling) pod(name, memory, node string, claim *corev1.PersistentVolu
 }
 
 func (s *scheduling) claim(name string) *corev1.PersistentVolumeClaim {
-	c := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: namespace(0), Name: name}, Spec: corev1.PersistentVolumeClaimSpec{
-		StorageClassName: new("local"), AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
-		Resources: corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}},
-	}}
+	c := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: namespace(0), Name: name},
+		Spec: corev1.PersistentVolumeClaimSpec{
+			StorageClassName: new("local"), AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+			Resources: corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}},
+		}}
 	s.create(c)
 	return c
 }

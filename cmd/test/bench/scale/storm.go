@@ -37,7 +37,9 @@ func (m *measurement) storm(ctx context.Context) error {
 	if err := forgetHighest(c.PID()); err != nil {
 		return err
 	}
-	begun, changes, connected := time.Now(), 0, m.connections()
+	begun := time.Now()
+	changes := 0
+	connected := m.connections()
 	for ; 2*changes < m.events; changes += 2 * len(m.databases) {
 		for _, up := range []bool{false, true} {
 			if err := m.write(ctx, atOnce, func(first int) error { return m.turn(ctx, first, up) }); err != nil {
@@ -59,7 +61,9 @@ func (m *measurement) storm(ctx context.Context) error {
 	m.most("writes to the API server by the controller in a storm of events", (after.writes-before.writes)/stormy, "per s", 50)
 	m.most("the most memory that it had then", peak/(1<<20), "MiB", 1024)
 	calm := time.Now()
-	if err := until(ctx, patience, func(ctx context.Context) error { return errors.Join(m.allSayAlive(ctx, metav1.ConditionTrue), m.api.Died()) }); err != nil {
+	if err := until(ctx, patience, func(ctx context.Context) error {
+		return errors.Join(m.allSayAlive(ctx, metav1.ConditionTrue), m.api.Died())
+	}); err != nil {
 		return err
 	}
 	m.most("until the policies' status said that all databases are well again", time.Since(calm).Seconds(), "s", 30)
@@ -105,6 +109,7 @@ func (m *measurement) turn(ctx context.Context, first int, up bool) error {
 	if up {
 		ready = corev1.ConditionTrue
 	}
+
 	for i := first; i < len(m.databases); i += atOnce {
 		p := m.bank.front.Pods.Get(client.ObjectKeyFromObject(m.databases[i])).(*corev1.Pod).DeepCopy()
 		p.Status.Conditions[0].Status = ready

@@ -25,10 +25,12 @@ func (m *measurement) fleetPage(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	html, err := rig.Get(ctx, address)
 	if err != nil {
 		return err
 	}
+
 	m.most("kubectl mooring ui -A, until the fleet page", time.Since(start).Seconds(), "s", 3)
 	if !strings.Contains(html, fmt.Sprintf("<b>%d</b>instances", len(m.databases))) {
 		return fmt.Errorf("the fleet page does not count all %d instances", len(m.databases))

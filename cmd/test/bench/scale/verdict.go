@@ -81,6 +81,7 @@ func (t *turmoil) unfinished(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var open []string
 	for i := range a.experiments.Items {
 		switch e := &a.experiments.Items[i]; e.Status.Phase {
@@ -92,6 +93,7 @@ func (t *turmoil) unfinished(ctx context.Context) ([]string, error) {
 			open = append(open, "experiment "+e.Name)
 		}
 	}
+
 	for i := range a.resizes.Items {
 		switch z := &a.resizes.Items[i]; z.Status.Phase {
 		case v1alpha1.ResizeDone, v1alpha1.ResizeRolledBack, v1alpha1.ResizeFailed, v1alpha1.ResizeRefused:
@@ -99,6 +101,7 @@ func (t *turmoil) unfinished(ctx context.Context) ([]string, error) {
 			open = append(open, "resize "+z.Name)
 		}
 	}
+
 	for i := range a.workflows.Items {
 		if w := &a.workflows.Items[i]; !w.Status.Phase.Over() {
 			open = append(open, "workflow "+w.Name)
@@ -113,6 +116,7 @@ func (t *turmoil) judge(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	faults := map[string]*agentpb.Fault{}
 	inForce := 0
 	for _, n := range t.nodes {
@@ -124,20 +128,24 @@ func (t *turmoil) judge(ctx context.Context) error {
 			}
 		}
 	}
+
 	v := verdict{}
 	for i := range a.experiments.Items {
 		v.experiment(&a.experiments.Items[i], faults)
 		v.report(ctx, t.kube, &a.experiments.Items[i])
 	}
+
 	for i := range a.workflows.Items {
 		if !ranAllFaults(&a.workflows.Items[i]) {
 			v.refusedDrills++
 		}
 	}
+
 	t.sizes(&v, a.resizes.Items)
 	for _, bad := range v.bad {
 		t.say("%s", bad)
 	}
+
 	t.sayRejections(a.resizes.Items)
 	f := t.figures
 	f.AtLeast("experiments that began", float64(v.began), "", 1)
@@ -175,6 +183,7 @@ func (v *verdict) experiment(e *v1alpha1.ChaosExperiment, faults map[string]*age
 	if e.Status.Phase == v1alpha1.ExperimentFailed {
 		v.wrong(&v.failed, "%s failed: %v", e.Name, e.Status.Conditions)
 	}
+
 	for i := range e.Status.Targets {
 		x := &e.Status.Targets[i]
 		switch f := faults[x.FaultUID]; {
@@ -184,7 +193,8 @@ func (v *verdict) experiment(e *v1alpha1.ChaosExperiment, faults map[string]*age
 		case f == nil:
 			v.wrong(&v.long, "%s: its fault on %s is not known there", e.Name, x.Pod)
 		case f.GetEnded().AsTime().Sub(f.GetStarted().AsTime()) > e.Spec.Duration.Duration+late:
-			v.wrong(&v.long, "%s: it was to last %v on %s and ended %v after its begin", e.Name, e.Spec.Duration.Duration, x.Pod, f.GetEnded().AsTime().Sub(f.GetStarted().AsTime()))
+			v.wrong(&v.long, "%s: it was to last %v on %s and ended %v after its begin", e.Name, e.Spec.Duration.Duration, x.Pod,
+				f.GetEnded().AsTime().Sub(f.GetStarted().AsTime()))
 		}
 	}
 }
@@ -193,11 +203,13 @@ func (v *verdict) report(ctx context.Context, kube client.Reader, e *v1alpha1.Ch
 	if !begun(e) {
 		return
 	}
+
 	var m corev1.ConfigMap
 	if err := kube.Get(ctx, types.NamespacedName{Namespace: e.Namespace, Name: e.Status.Report}, &m); err != nil {
 		v.wrong(&v.reports, "report of %s: %v", e.Name, err)
 		return
 	}
+
 	r, err := report.Read(m.BinaryData)
 	if err != nil || len(r.Missing) > 0 || len(r.Targets) != len(e.Status.Targets) {
 		v.wrong(&v.reports, "report of %s: %v", e.Name, errors.Join(err, fmt.Errorf("%d targets, missing: %v", len(r.Targets), r.Missing)))
@@ -220,6 +232,7 @@ func (t *turmoil) sizes(v *verdict, all []v1alpha1.InstanceResize) {
 				v.wrong(&v.sizes, "%s is %s: %v", z.Name, z.Status.Phase, z.Status.Conditions)
 			}
 		}
+
 		for _, x := range z.Status.Targets {
 			uid := types.UID(x.UID)
 			switch x.State {
@@ -230,6 +243,7 @@ func (t *turmoil) sizes(v *verdict, all []v1alpha1.InstanceResize) {
 			}
 		}
 	}
+
 	for uid, sizes := range want {
 		got := t.kubelets.asked(uid)
 		slices.Sort(got)
@@ -242,7 +256,8 @@ func (t *turmoil) sizes(v *verdict, all []v1alpha1.InstanceResize) {
 
 // sayRejections prints one rejected resize for each reason, to explain a run in which none completes.
 func (t *turmoil) sayRejections(all []v1alpha1.InstanceResize) {
-	counts, examples := map[string]int{}, map[string]string{}
+	counts := map[string]int{}
+	examples := map[string]string{}
 	for i := range all {
 		z := &all[i]
 		c := meta.FindStatusCondition(z.Status.Conditions, v1alpha1.ResizeAccepted)
@@ -251,6 +266,7 @@ func (t *turmoil) sayRejections(all []v1alpha1.InstanceResize) {
 			examples[c.Reason] = c.Message
 		}
 	}
+
 	for _, reason := range slices.Sorted(maps.Keys(counts)) {
 		t.say("%d of %d resizes were rejected with %s, for example: %s", counts[reason], len(all), reason, examples[reason])
 	}

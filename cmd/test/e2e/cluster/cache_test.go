@@ -15,6 +15,7 @@ func TestOpenCacheSaysWhatToRun(t *testing.T) {
 	for _, tree := range []string{"qemu", "rootfs", "control"} {
 		write(t, filepath.Join(dir, tree, ".stamp"), "x")
 	}
+
 	write(t, filepath.Join(dir, "use.lock"), "")
 	_, err = OpenCache()
 	require.ErrorContains(t, err, "kube is not in "+dir+": run cmd/test/setup.sh kube")

@@ -83,6 +83,7 @@ func Up(ctx context.Context, o Options) (*Cluster, context.Context, error) {
 	if err := c.prepare(); err != nil {
 		return c, ctx, err
 	}
+
 	err := together(ctx, cancel,
 		func(ctx context.Context) error { return c.startControlPlane(ctx, c.track()) },
 		func(ctx context.Context) error { return c.startNodes(ctx, c.track()) },
@@ -178,6 +179,7 @@ func (c *Cluster) copyProgram(from, to string) error {
 	if err != nil {
 		return fmt.Errorf("copy to the guest's folder: %w", err)
 	}
+
 	_, err = io.Copy(out, in)
 	if err := errors.Join(err, out.Close()); err != nil {
 		return fmt.Errorf("copy to the guest's folder: %w", err)
@@ -203,6 +205,7 @@ func (c *Cluster) watch(ctx context.Context) {
 			return
 		case <-time.After(time.Second):
 		}
+
 		one, stop := context.WithTimeout(ctx, attemptTimeout)
 		_, err := c.Node.Status(one)
 		stop()
@@ -230,6 +233,7 @@ func (c *Cluster) Down() error {
 	for _, g := range c.guests {
 		errs = append(errs, g.halt())
 	}
+
 	c.mu.Lock()
 	others := c.others
 	c.mu.Unlock()
@@ -239,6 +243,7 @@ func (c *Cluster) Down() error {
 	if c.Control != nil {
 		errs = append(errs, c.Control.Kill())
 	}
+
 	c.cancel(errors.New("the cluster is down"))
 	c.watching.Wait()
 	if c.clients != nil {

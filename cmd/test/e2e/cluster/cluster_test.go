@@ -18,7 +18,8 @@ func TestTogetherReturnsTheFirstError(t *testing.T) {
 }
 
 func TestDecodeSamples(t *testing.T) {
-	list, err := decodeSamples([]byte(`{"status":"success","data":{"resultType":"vector","result":[{"metric":{"job":"a"},"value":[1.5,"2.25"]}]}}`))
+	list, err := decodeSamples(
+		[]byte(`{"status":"success","data":{"resultType":"vector","result":[{"metric":{"job":"a"},"value":[1.5,"2.25"]}]}}`))
 	require.NoError(t, err)
 	require.Equal(t, []Sample{{map[string]string{"job": "a"}, 2.25}}, list)
 	_, err = decodeSamples([]byte(`{"data":{"resultType":"matrix"}}`))

@@ -72,7 +72,8 @@ func TestPinningOnContainerd17(t *testing.T) {
 	all := node.cpus(t, node.start(t, "unpinned"))
 	first := cri.Place{CPUs: strings.FieldsFunc(all, func(r rune) bool { return r == '-' || r == ',' })[0], Mems: "0"}
 	database := node.start(t, "database")
-	agent.Keep(map[cri.Container]cri.Place{{PodUID: "pod", Name: "database"}: first, {PodUID: "pod", Name: "restarting"}: first}, time.Now())
+	agent.Keep(map[cri.Container]cri.Place{{PodUID: "pod", Name: "database"}: first, {PodUID: "pod", Name: "restarting"}: first},
+		time.Now())
 
 	pinning, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -146,7 +147,8 @@ func startContainerd(t *testing.T) *criNode {
 	log, err := os.Create("/run/containerd.log")
 	require.NoError(t, err)
 	daemon := exec.Command("containerd", "--config", "/run/containerd.toml", "--log-level", "warn")
-	daemon.Stdout, daemon.Stderr = log, log
+	daemon.Stdout = log
+	daemon.Stderr = log
 	require.NoError(t, daemon.Start())
 	t.Cleanup(func() {
 		if text, _ := os.ReadFile(log.Name()); t.Failed() {
@@ -158,8 +160,10 @@ func startContainerd(t *testing.T) *criNode {
 	n := &criNode{RuntimeServiceClient: runtime.NewRuntimeServiceClient(conn), config: &runtime.PodSandboxConfig{
 		Metadata: &runtime.PodSandboxMetadata{Name: "pod", Namespace: "test", Uid: "pod"},
 		Linux: &runtime.LinuxPodSandboxConfig{
-			CgroupParent:    "/" + os.Getenv(isolatedEnv),
-			SecurityContext: &runtime.LinuxSandboxSecurityContext{NamespaceOptions: &runtime.NamespaceOption{Network: runtime.NamespaceMode_NODE}},
+			CgroupParent: "/" + os.Getenv(isolatedEnv),
+			SecurityContext: &runtime.LinuxSandboxSecurityContext{
+				NamespaceOptions: &runtime.NamespaceOption{Network: runtime.NamespaceMode_NODE},
+			},
 		},
 	}}
 	require.Eventually(t, func() bool {
@@ -168,7 +172,8 @@ func startContainerd(t *testing.T) *criNode {
 	}, hangAfter, 50*time.Millisecond)
 	importPause(t)
 	require.Eventually(t, func() bool {
-		status, err := runtime.NewImageServiceClient(conn).ImageStatus(t.Context(), &runtime.ImageStatusRequest{Image: &runtime.ImageSpec{Image: testImage}})
+		status, err := runtime.NewImageServiceClient(conn).ImageStatus(t.Context(),
+			&runtime.ImageStatusRequest{Image: &runtime.ImageSpec{Image: testImage}})
 		return err == nil && status.GetImage() != nil
 	}, hangAfter, 50*time.Millisecond)
 	n.pod = call(t, n.RunPodSandbox, &runtime.RunPodSandboxRequest{Config: n.config}).GetPodSandboxId()
@@ -185,12 +190,15 @@ func importPause(t *testing.T) {
 	index, err := oci.Index(image)
 	require.NoError(t, err)
 	require.NoError(t, oci.WriteArchive("/run/pause.tar", map[string]v1.ImageIndex{testImage: index}))
-	out, err := exec.Command("ctr", "--namespace", "k8s.io", "images", "import", "--snapshotter", "native", "/run/pause.tar").CombinedOutput()
+	out, err := exec.Command("ctr", "--namespace", "k8s.io", "images", "import", "--snapshotter", "native",
+		"/run/pause.tar").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 }
 
 // call makes a CRI call that must succeed within hangAfter.
-func call[Request, Response any](t *testing.T, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request) Response {
+func call[Request, Response any](
+	t *testing.T, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request,
+) Response {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), hangAfter)
 	defer cancel()
@@ -200,13 +208,16 @@ func call[Request, Response any](t *testing.T, method func(context.Context, Requ
 }
 
 func (n *criNode) start(t *testing.T, name string) (id string) {
-	id = call(t, n.CreateContainer, &runtime.CreateContainerRequest{PodSandboxId: n.pod, SandboxConfig: n.config, Config: &runtime.ContainerConfig{
-		Metadata: &runtime.ContainerMetadata{Name: name}, Image: &runtime.ImageSpec{Image: testImage},
-		Linux: &runtime.LinuxContainerConfig{
-			Resources:       &runtime.LinuxContainerResources{MemoryLimitInBytes: 64 << 20},
-			SecurityContext: &runtime.LinuxContainerSecurityContext{NamespaceOptions: n.config.GetLinux().GetSecurityContext().GetNamespaceOptions()},
-		},
-	}}).GetContainerId()
+	id = call(t, n.CreateContainer,
+		&runtime.CreateContainerRequest{PodSandboxId: n.pod, SandboxConfig: n.config, Config: &runtime.ContainerConfig{
+			Metadata: &runtime.ContainerMetadata{Name: name}, Image: &runtime.ImageSpec{Image: testImage},
+			Linux: &runtime.LinuxContainerConfig{
+				Resources: &runtime.LinuxContainerResources{MemoryLimitInBytes: 64 << 20},
+				SecurityContext: &runtime.LinuxContainerSecurityContext{
+					NamespaceOptions: n.config.GetLinux().GetSecurityContext().GetNamespaceOptions(),
+				},
+			},
+		}}).GetContainerId()
 	call(t, n.StartContainer, &runtime.StartContainerRequest{ContainerId: id})
 	return id
 }

@@ -34,7 +34,9 @@ func (c *Cluster) newControlPlane() (err error) {
 	if err != nil {
 		return err
 	}
-	c.Control.OnExit, c.Config, c.Typed = c.cancel, c.Control.Config, c.Control.Client
+	c.Control.OnExit = c.cancel
+	c.Config = c.Control.Config
+	c.Typed = c.Control.Client
 
 	c.proxyConfig, err = c.Control.Login("system:kube-proxy")
 	if err != nil {
@@ -48,6 +50,7 @@ func (c *Cluster) startControlPlane(ctx context.Context, note func(string)) erro
 	if err := c.Control.Up(ctx); err != nil {
 		return err
 	}
+
 	note("API server")
 	if err := errors.Join(c.Control.StartComponent("kube-controller-manager"), c.Control.StartComponent("kube-scheduler")); err != nil {
 		return err

@@ -46,7 +46,9 @@ func databases() []database {
 		{image: postgresImage, user: "postgres", seed: "postgres", entry: "postgres.sh", port: "5432/tcp"},
 		{image: mariadbImage, user: "mysql", seed: "mariadb", entry: "mariadb.sh", port: "3306/tcp"},
 		{image: redisImage, user: "redis", port: "6379/tcp",
-			args: []string{"redis-server", "--save", "", "--appendonly", "no", "--protected-mode", "no", "--bind", "0.0.0.0", "--dir", "/tmp"}},
+			args: []string{
+				"redis-server", "--save", "", "--appendonly", "no", "--protected-mode", "no", "--bind", "0.0.0.0", "--dir", "/tmp",
+			}},
 	}
 }
 
@@ -75,6 +77,7 @@ func databaseKey(c *Cache) (string, error) {
 		}
 		h.Write(b)
 	}
+
 	fmt.Fprintln(h, "layout 3", databases(), layerOrder())
 	err := fs.WalkDir(files, ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -103,6 +106,7 @@ func (b *builder) copyDatabaseStore(ctx context.Context, to string) error {
 	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
 		return fmt.Errorf("lock database images: %w", err)
 	}
+
 	key, err := databaseKey(b.cache)
 	if err != nil {
 		return err
@@ -121,10 +125,12 @@ func (b *builder) makeDatabaseStore(ctx context.Context, place, key string) erro
 	if err := os.RemoveAll(place); err != nil {
 		return fmt.Errorf("remove old database images: %w", err)
 	}
+
 	store := filepath.Join(place, "containerd")
 	if err := os.MkdirAll(store, 0o755); err != nil {
 		return fmt.Errorf("make folder for images: %w", err)
 	}
+
 	layout, err := b.databaseLayout(ctx)
 	if err != nil {
 		return err
@@ -149,14 +155,17 @@ func (b *builder) databaseLayout(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	for _, name := range []string{"proc", "sys", "dev", "run", "root"} {
 		entries = append(entries, oci.Entry{Name: name, Mode: fs.ModeDir | 0o755})
 	}
+
 	entries = append(entries, oci.Entry{Name: "tmp", Mode: fs.ModeDir | fs.ModeSticky | 0o777})
 	base, err := oci.UncompressedLayer(entries)
 	if err != nil {
 		return "", err
 	}
+
 	images := map[string]v1.ImageIndex{}
 	for _, d := range databases() {
 		images[d.image], err = b.databaseImage(ctx, d, tree, base)
@@ -164,6 +173,7 @@ func (b *builder) databaseLayout(ctx context.Context) (string, error) {
 			return "", fmt.Errorf("make image %s: %w", d.image, err)
 		}
 	}
+
 	layout := filepath.Join(b.dir, "databases.tar")
 	return layout, oci.WriteArchive(layout, images)
 }
@@ -179,20 +189,24 @@ func (b *builder) databaseImage(ctx context.Context, d database, tree *overlay, 
 	if err := b.seed(ctx, d, tree); err != nil {
 		return nil, err
 	}
+
 	own, err := oci.Tree(tree.upper, func(name string) bool {
 		return name == "seed" || name == "seed/"+d.seed || strings.HasPrefix(name, "seed/"+d.seed+"/")
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	script, err := files.ReadFile("files/" + d.entry)
 	if err != nil {
 		return nil, fmt.Errorf("read entry point: %w", err)
 	}
+
 	layer, err := oci.UncompressedLayer(append(own, oci.Entry{Name: "entry", Mode: 0o755, Content: script}))
 	if err != nil {
 		return nil, err
 	}
+
 	config.Entrypoint = []string{"/entry"}
 	return nativeImage(config, base, layer)
 }
@@ -212,13 +226,16 @@ func (b *builder) seed(ctx context.Context, d database, tree *overlay) error {
 			return fmt.Errorf("make seed: %w", err)
 		}
 	}
+
 	if err := os.Chmod(filepath.Join(tree.merged, "seed"), 0o777); err != nil {
 		return fmt.Errorf("make seed: %w", err)
 	}
+
 	cmd, err := dbserver.Command(ctx, tree.merged, d.user, "/bin/sh", "/seed/"+d.seed+"-seed.sh")
 	if err != nil {
 		return err
 	}
+
 	_, err = rig.Run(cmd)
 	return err
 }
@@ -237,10 +254,12 @@ func (b *builder) overlay(name string) (*overlay, error) {
 			return nil, fmt.Errorf("make overlay: %w", err)
 		}
 	}
+
 	data := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", b.cache.Rootfs(), o.upper, work)
 	if err := unix.Mount("overlay", o.merged, "overlay", 0, data); err != nil {
 		return nil, fmt.Errorf("mount overlay: %w", err)
 	}
+
 	for _, m := range []struct{ kind, target, data string }{
 		{"proc", "proc", ""}, {"tmpfs", "dev/shm", "mode=1777"}, {"tmpfs", "tmp", "mode=1777"},
 	} {

@@ -43,6 +43,7 @@ func (b *builder) nodePrograms() map[string]string {
 			list["bin/"+name] = b.cache.Kube(name)
 		}
 	}
+
 	for _, name := range []string{"bridge", "host-local", "loopback", "macvlan"} {
 		list["cni/"+name] = b.cache.Control("usr/lib/cni/" + name)
 	}
@@ -63,10 +64,12 @@ func (b *builder) make(ctx context.Context, note func(string)) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	archives, err := b.packageRelease(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	note("release artifacts")
 	if b.profile.Services {
 		services, err := b.writeServiceImages()
@@ -78,6 +81,7 @@ func (b *builder) make(ctx context.Context, note func(string)) (string, error) {
 	if err := b.storeImages(ctx, stage, append(archives, pause)...); err != nil {
 		return "", err
 	}
+
 	note("images")
 	for to, from := range b.nodePrograms() {
 		to = filepath.Join(stage, to)
@@ -88,10 +92,12 @@ func (b *builder) make(ctx context.Context, note func(string)) (string, error) {
 			return "", fmt.Errorf("put program on the disk: %w", err)
 		}
 	}
+
 	disk := filepath.Join(b.dir, "state.raw")
 	if err := b.format(ctx, stage, disk); err != nil {
 		return "", err
 	}
+
 	note("disk")
 	return disk, os.RemoveAll(stage)
 }
@@ -133,10 +139,12 @@ func linkStore(from, to string) error {
 		if err != nil {
 			return err
 		}
+
 		name, err := filepath.Rel(from, path)
 		if err != nil {
 			return err
 		}
+
 		target := filepath.Join(to, name)
 		switch {
 		case d.IsDir():
@@ -158,6 +166,7 @@ func copyFolder(from, to string) error {
 	if err != nil {
 		return err
 	}
+
 	e, err := owner(info)
 	if err != nil {
 		return err
@@ -190,18 +199,22 @@ func (b *builder) importArchives(ctx context.Context, root string, archives ...i
 	defer os.RemoveAll(run)
 	socket := filepath.Join(run, "sock")
 	if longest := socket + ".ttrpc"; len(longest) > socketPathLimit {
-		return fmt.Errorf("the path of a socket would be %q, which is longer than %d bytes: set MOORING_CACHE to a shorter path", longest, socketPathLimit)
+		return fmt.Errorf("the path of a socket would be %q, which is longer than %d bytes: set MOORING_CACHE to a shorter path", longest,
+			socketPathLimit)
 	}
+
 	config := filepath.Join(run, "config.toml")
 	if err := os.WriteFile(config, []byte(hostConfig(root, filepath.Join(run, "state"), socket)), 0o600); err != nil {
 		return fmt.Errorf("configure containerd: %w", err)
 	}
+
 	cmd := exec.Command(b.cache.Kube("containerd"), "--config", config)
 	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(b.cache.Kube("containerd"))+":"+os.Getenv("PATH"))
 	p, err := rig.Start("containerd", filepath.Join(b.dir, "containerd.log"), cmd, nil)
 	if err != nil {
 		return err
 	}
+
 	err = rig.Poll(ctx, Timeout, "containerd", func(context.Context) error {
 		select {
 		case <-p.Done():

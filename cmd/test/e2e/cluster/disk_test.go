@@ -16,7 +16,8 @@ func write(t *testing.T, name, content string) {
 }
 
 func TestLinkStoreSharesFilesButNotDatabases(t *testing.T) {
-	from, to := filepath.Join(t.TempDir(), "from"), filepath.Join(t.TempDir(), "to")
+	from := filepath.Join(t.TempDir(), "from")
+	to := filepath.Join(t.TempDir(), "to")
 	write(t, filepath.Join(from, "meta/meta.db"), "one")
 	write(t, filepath.Join(from, "snapshots/1/fs/var/x.db"), "an image's own")
 	write(t, filepath.Join(from, "snapshots/1/fs/bin/sh"), "sh")
@@ -45,12 +46,15 @@ func TestLinkStoreSharesFilesButNotDatabases(t *testing.T) {
 func TestTheTreeKeepsServersAndDropsTheRest(t *testing.T) {
 	keep := inTree()
 	for _, name := range []string{
-		"bin", "lib64", "usr/bin/dash", "usr/bin/sleep", "usr/sbin/mariadbd", "usr/bin/mariadb", "usr/bin/redis-server", "usr/bin/redis-cli",
+		"bin", "lib64", "usr/bin/dash", "usr/bin/sleep", "usr/sbin/mariadbd", "usr/bin/mariadb", "usr/bin/redis-server",
+		"usr/bin/redis-cli",
 		"usr/lib/postgresql/15/bin/postgres", "usr/lib/postgresql/15/lib/pg_stat_statements.so", "usr/share/postgresql", "usr/share/mysql",
-		"usr/share/zoneinfo", "etc/passwd", "var/lib", "var/run", "usr/lib/x86_64-linux-gnu/libicudata.so.72.1", "usr/lib/x86_64-linux-gnu/libc.so.6",
+		"usr/share/zoneinfo", "etc/passwd", "var/lib", "var/run", "usr/lib/x86_64-linux-gnu/libicudata.so.72.1",
+		"usr/lib/x86_64-linux-gnu/libc.so.6",
 	} {
 		require.True(t, keep(name), name)
 	}
+
 	for _, name := range []string{
 		".stamp", "proc", "dev", "var/lib/mysql", "var/lib/dpkg", "usr/share/doc", "usr/share/man", "usr/share/locale",
 		"usr/lib/x86_64-linux-gnu/libLLVM-14.so.1", "usr/lib/postgresql/15/lib/llvmjit.so", "usr/bin/mariadb-dump", "usr/bin/perl",

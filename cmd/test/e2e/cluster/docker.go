@@ -39,10 +39,12 @@ func (b *builder) loadIntoDocker(ctx context.Context, archives ...imageArchive) 
 	if err != nil {
 		return err
 	}
+
 	var script string
 	for _, a := range append(archives, imageArchive{databases, Registry}) {
 		script += a.dockerLoad("/mnt"+strings.TrimPrefix(a.file, b.dir), b.build) + "\n"
 	}
+
 	cmd := exec.CommandContext(ctx, "sh", "-ec", dockerStoreScript, "sh", b.cache.nodeFile(b.profile, ""), b.dir, script)
 	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin"}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNET, Unshareflags: syscall.CLONE_NEWNS}

@@ -28,6 +28,7 @@ func (c *Cluster) startNodes(ctx context.Context, note func(string)) error {
 	if err != nil {
 		return err
 	}
+
 	for _, m := range c.Profile.Members() {
 		machine, err := c.boot(m, disk)
 		if err != nil {
@@ -36,6 +37,7 @@ func (c *Cluster) startNodes(ctx context.Context, note func(string)) error {
 		c.guests = append(c.guests, &guest{member: m, client: node.NewClient(m.Address()), machine: machine})
 		c.Machine = c.guests[0].machine
 	}
+
 	for _, g := range c.guests {
 		if err := rig.Poll(ctx, Timeout, "the network of "+g.member.Name(), func(ctx context.Context) error {
 			_, err := g.client.Status(ctx)
@@ -45,6 +47,7 @@ func (c *Cluster) startNodes(ctx context.Context, note func(string)) error {
 		}
 		g.reached = true
 	}
+
 	note("guest boot")
 	// Only the first node is watched: a test may disconnect the others.
 	c.watching.Go(func() { c.watch(ctx) })
@@ -59,6 +62,7 @@ func (c *Cluster) startNodes(ctx context.Context, note func(string)) error {
 			return err
 		}
 	}
+
 	note("containerd and kubelet")
 	return nil
 }
@@ -80,6 +84,7 @@ func (c *Cluster) boot(m node.Member, disk string) (*rig.Process, error) {
 	); err != nil {
 		return nil, fmt.Errorf("prepare the directory of %s: %w", m.Name(), err)
 	}
+
 	cmd := exec.Command(filepath.Join(c.Build.Bin, "vmtest"),
 		"-kernel", c.Profile.Kernel, "-systemd", c.Profile.Debian, "-cgroup", strconv.Itoa(c.Profile.Cgroup),
 		"-cpus", strconv.Itoa(c.CPUs), "-memory", c.Memory, "-disk", "2G", "-image", disk, "-tap", m.Tap(),
@@ -102,11 +107,13 @@ func (g *guest) halt() error {
 	if !g.reached {
 		return g.machine.Stop(10 * time.Second)
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
 	if err := g.client.Halt(ctx); err != nil {
 		return errors.Join(err, g.machine.Stop(10*time.Second))
 	}
+
 	err := g.machine.Wait(ctx)
 	if ctx.Err() != nil {
 		return errors.Join(fmt.Errorf("the guest did not end within %v", Timeout), g.machine.Stop(10*time.Second))

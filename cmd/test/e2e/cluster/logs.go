@@ -31,6 +31,7 @@ func (c *Cluster) Report() []string {
 			}
 		}
 	}
+
 	if c.Control != nil {
 		for _, p := range c.Control.Processes {
 			lines = append(lines, "-- "+p.Log, rig.Tail(p.Log, 1500))
@@ -46,12 +47,14 @@ func (c *Cluster) SaveLogs(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("make folder for logs: %w", err)
 	}
+
 	var errs []error
 	files, err := filepath.Glob(filepath.Join(c.Dir, "*", "*.log"))
 	errs = append(errs, err)
 	for _, f := range files {
 		errs = append(errs, copyFile(f, filepath.Join(dir, filepath.Base(f))))
 	}
+
 	for _, g := range c.guests {
 		errs = append(errs, g.saveLogs(filepath.Join(dir, g.member.Name())))
 	}
@@ -67,6 +70,7 @@ func (g *guest) saveLogs(dir string) error {
 			errs = append(errs, os.WriteFile(filepath.Join(dir, name+".log"), b, 0o644))
 		}
 	}
+
 	for name, script := range map[string]string{
 		"kernel.log":  "dmesg",
 		"journal.log": "journalctl --no-pager",

@@ -24,10 +24,12 @@ func makeNetwork(members []node.Member) error {
 	if err := netlink.LinkSetUp(lo); err != nil {
 		return fmt.Errorf("bring lo up: %w", err)
 	}
+
 	bridge := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "br0"}}
 	if err := netlink.LinkAdd(bridge); err != nil {
 		return fmt.Errorf("make bridge: %w", err)
 	}
+
 	for _, a := range []string{node.Gateway + "/24", node.MacvlanGateway + "/24", serviceIP + "/32"} {
 		address, err := netlink.ParseAddr(a)
 		if err != nil {
@@ -37,9 +39,11 @@ func makeNetwork(members []node.Member) error {
 			return fmt.Errorf("add address %s: %w", a, err)
 		}
 	}
+
 	if err := netlink.LinkSetUp(bridge); err != nil {
 		return fmt.Errorf("bring the bridge up: %w", err)
 	}
+
 	for _, m := range members {
 		if err := connect(m, bridge); err != nil {
 			return fmt.Errorf("connect %s: %w", m.Name(), err)
@@ -56,6 +60,7 @@ func connect(m node.Member, bridge *netlink.Bridge) error {
 	if err := errors.Join(netlink.LinkSetMaster(tap, bridge), netlink.LinkSetUp(tap)); err != nil {
 		return fmt.Errorf("join tap interface to bridge: %w", err)
 	}
+
 	_, pods, err := net.ParseCIDR(m.PodCIDR())
 	if err != nil {
 		return fmt.Errorf("parse pod network: %w", err)

@@ -135,6 +135,7 @@ func (c *Cluster) DeployDatabases(ctx context.Context) (replicated func() error,
 	if err := c.applyForProfile(ctx, stream); err != nil {
 		return nil, err
 	}
+
 	var primary corev1.Pod
 	if err := rig.Poll(ctx, Timeout, "the primary's address", func(ctx context.Context) error {
 		if err := c.Client.Get(ctx, types.NamespacedName{Namespace: Namespace, Name: "orders-0"}, &primary); err != nil {
@@ -147,6 +148,7 @@ func (c *Cluster) DeployDatabases(ctx context.Context) (replicated func() error,
 	}); err != nil {
 		return nil, err
 	}
+
 	note("pod orders-0 has an address")
 	replicas := []string{"orders-1", "orders-2"}
 	for _, name := range replicas {
@@ -158,17 +160,20 @@ func (c *Cluster) DeployDatabases(ctx context.Context) (replicated func() error,
 			return nil, err
 		}
 	}
+
 	for _, name := range []string{"orders-0", "ledger-0", "cache-0", "neighbour"} {
 		if err := c.PodReady(ctx, Namespace, name); err != nil {
 			return nil, err
 		}
 	}
+
 	note("primaries Ready")
 	for _, name := range replicas {
 		if err := c.podRuns(ctx, Namespace, name); err != nil {
 			return nil, err
 		}
 	}
+
 	done := make(chan error, 1)
 	go func() {
 		for _, name := range replicas {
@@ -233,6 +238,7 @@ func describe(p *corev1.Pod) string {
 			words = append(words, string(c.Type)+": "+c.Message)
 		}
 	}
+
 	for _, c := range p.Status.ContainerStatuses {
 		words = append(words, fmt.Sprintf("container %s: ready %v, %d restarts", c.Name, c.Ready, c.RestartCount))
 		if w := c.State.Waiting; w != nil {

@@ -16,7 +16,8 @@ func pods(t *testing.T, objects []*unstructured.Unstructured) []corev1.Pod {
 	for _, o := range objects {
 		if o.GetKind() == "Pod" {
 			var p corev1.Pod
-			require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(o.Object, &p, true), "no field is misspelt")
+			require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(o.Object, &p, true),
+				"no field is misspelt")
 			list = append(list, p)
 		}
 	}
@@ -49,7 +50,11 @@ func TestThePodsFitOnTheNode(t *testing.T) {
 			memory.Add(*c.Resources.Requests.Memory())
 		}
 	}
-	const agent, controller = 200, 100
+
+	const (
+		agent      = 200
+		controller = 100
+	)
 	require.LessOrEqual(t, cpu.MilliValue()+agent+controller, int64(2000), "two processors, with the agent and the controller")
 	require.LessOrEqual(t, memory.Value(), int64(3)<<30)
 }
@@ -62,15 +67,18 @@ func TestEachDatabaseHasLimitsAndCanBeResizedAlive(t *testing.T) {
 			require.Len(t, p.Spec.Containers, 1)
 			c := p.Spec.Containers[0]
 			for _, name := range []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory} {
-				request, limit := c.Resources.Requests[name], c.Resources.Limits[name]
+				request := c.Resources.Requests[name]
+				limit := c.Resources.Limits[name]
 				require.Positive(t, request.Sign(), name)
 				require.LessOrEqual(t, request.Cmp(limit), 0, name)
 			}
+
 			require.Equal(t, corev1.PullNever, c.ImagePullPolicy)
 			require.Empty(t, c.ResizePolicy, "the default needs no restart, and Kubernetes 1.24 rejects the field")
 			if p.Labels["app"] == "neighbour" {
 				return
 			}
+
 			// It passes a little before the server serves: who asks waits for an answer.
 			require.NotNil(t, c.StartupProbe.TCPSocket, "processes of runc are much for an emulated node")
 			require.GreaterOrEqual(t, c.StartupProbe.TimeoutSeconds, int32(5))

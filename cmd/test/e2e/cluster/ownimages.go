@@ -54,7 +54,8 @@ func imageArchives(r release.Release) []imageArchive {
 
 // packageRelease packages the programs like make dist, unpacks the tarball and returns the image archives.
 func (b *builder) packageRelease(ctx context.Context) ([]imageArchive, error) {
-	r, native := b.build.release(filepath.Join(b.dir, "dist")), b.build.native()
+	r := b.build.release(filepath.Join(b.dir, "dist"))
+	native := b.build.native()
 	if _, err := r.Write([]release.Build{native}); err != nil {
 		return nil, fmt.Errorf("package the programs in %s: %w", b.build.Bin, err)
 	}
@@ -100,6 +101,7 @@ func Load(ctx context.Context, b Build, n *node.Client) error {
 	if _, err := r.WriteImages([]release.Build{b.native()}); err != nil {
 		return err
 	}
+
 	for _, a := range imageArchives(r) {
 		if err := a.importInto(ctx, b, n); err != nil {
 			return err
@@ -121,6 +123,7 @@ func (a imageArchive) importInto(ctx context.Context, b Build, n *node.Client) e
 	if err := n.WriteFile(ctx, there, f); err != nil {
 		return err
 	}
+
 	ctr := "ctr --namespace k8s.io images import --local --discard-unpacked-layers --base-name " + a.name + " " + there
 	_, err = n.Must(ctx, fmt.Sprintf("set -e; if [ -S /run/docker.sock ]; then %s; else %s; fi; rm %s", a.dockerLoad(there, b), ctr, there))
 	return err

@@ -15,12 +15,14 @@ func (c *Cluster) applyForProfile(ctx context.Context, stream []byte) error {
 	if err != nil {
 		return err
 	}
+
 	var classes []*unstructured.Unstructured
 	for _, o := range objects {
 		spec, ok := o.Object["spec"].(map[string]any)
 		if !ok || o.GetKind() != "Pod" {
 			continue
 		}
+
 		switch network := c.Profile.Networks[o.GetName()]; network {
 		case node.HostNetwork:
 			spec["hostNetwork"] = true

@@ -30,6 +30,7 @@ func (c *Cluster) StartPrometheus(ctx context.Context, config string) (*Promethe
 	if err != nil {
 		return nil, fmt.Errorf("make folder for Prometheus: %w", err)
 	}
+
 	file := filepath.Join(dir, "prometheus.yml")
 	if err := os.WriteFile(file, []byte(config), 0o644); err != nil {
 		return nil, fmt.Errorf("configure Prometheus: %w", err)
@@ -37,6 +38,7 @@ func (c *Cluster) StartPrometheus(ctx context.Context, config string) (*Promethe
 	if _, err := c.Promtool(ctx, "check", "config", file); err != nil {
 		return nil, err
 	}
+
 	p, err := c.start("prometheus", exec.Command(c.Cache.Control("usr/bin/prometheus"), "--config.file="+file,
 		"--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+PrometheusAddress))
 	if err != nil {
@@ -81,9 +83,11 @@ func decodeSamples(b []byte) ([]Sample, error) {
 	if err := json.Unmarshal(b, &answer); err != nil {
 		return nil, fmt.Errorf("decode Prometheus' answer: %w", err)
 	}
+
 	if answer.Data.ResultType != "vector" {
 		return nil, fmt.Errorf("decode Prometheus' answer: it is a %q, not a vector", answer.Data.ResultType)
 	}
+
 	var list []Sample
 	for _, r := range answer.Data.Result {
 		text, _ := r.Value[1].(string)

@@ -60,12 +60,14 @@ func (c *Cluster) startDNS(ctx context.Context) error {
 	if err := os.WriteFile(corefile, []byte(config), 0o644); err != nil {
 		return fmt.Errorf("configure CoreDNS: %w", err)
 	}
+
 	cmd := exec.Command(c.Cache.operators("bin/coredns"), "-conf", corefile)
 	cmd.Env = []string{"HOME=" + c.Dir} // in particular, no proxy
 	server, err := c.start("coredns", cmd)
 	if err != nil {
 		return err
 	}
+
 	resolver := net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(node.Gateway, "domain"))
 	}}
@@ -88,8 +90,10 @@ func (c *Cluster) startOperator(ctx context.Context) error {
 			return err
 		}
 	}
+
 	// The operator looks for the instance manager of each architecture below its working directory.
-	dir, manager := filepath.Join(c.Dir, "cnpg"), c.Cache.operators("bin/manager")
+	dir := filepath.Join(c.Dir, "cnpg")
+	manager := c.Cache.operators("bin/manager")
 	if err := errors.Join(
 		os.MkdirAll(filepath.Join(dir, "operator"), 0o755),
 		os.Link(manager, filepath.Join(dir, "operator", "manager_amd64")),
@@ -99,6 +103,7 @@ func (c *Cluster) startOperator(ctx context.Context) error {
 	); err != nil {
 		return fmt.Errorf("prepare the operator's directory: %w", err)
 	}
+
 	cmd := exec.Command(manager, "controller", "--metrics-bind-address=0")
 	cmd.Dir = dir
 	cmd.Env = []string{

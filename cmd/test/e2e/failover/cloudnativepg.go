@@ -48,6 +48,7 @@ func (s *suite) primary(ctx context.Context) (string, error) {
 	if err := s.get(ctx, "orders", &cluster); err != nil {
 		return "", err
 	}
+
 	status, _ := cluster.Object["status"].(map[string]any)
 	current, _ := status["currentPrimary"].(string)
 	if status["phase"] != "Cluster in healthy state" || status["targetPrimary"] != current {
@@ -76,13 +77,16 @@ func (s *suite) createPostgreSQLLogins(ctx context.Context) error {
 
 // replicate switches between synchronous and asynchronous replication, and waits until the primary has done so.
 func (s *suite) replicate(ctx context.Context, synchronous bool) error {
-	setting, want := "null", "async,async"
+	setting := "null"
+	want := "async,async"
 	if synchronous {
-		setting, want = `{"method":"any","number":1}`, "quorum,quorum"
+		setting = `{"method":"any","number":1}`
+		want = "quorum,quorum"
 	}
 	if err := s.patch(ctx, ordersCluster, `{"spec":{"postgresql":{"synchronous":`+setting+`}}}`); err != nil {
 		return err
 	}
+
 	return eventually(ctx, "replication to be "+want, func(ctx context.Context) error {
 		got, err := s.psql(ctx, "postgres", "SELECT string_agg(sync_state, ',') FROM pg_stat_replication WHERE state = 'streaming'")
 		if err == nil && got != want {
@@ -97,6 +101,7 @@ func (s *suite) podKill(ctx context.Context) error {
 	if err := s.replicate(ctx, true); err != nil {
 		return err
 	}
+
 	e, err := s.startWitnessed(ctx, "pod-kill", cloudNativePG,
 		fmt.Sprintf("--template primary-pod-deleted --duration %[1]v --max-downtime %[1]v --max-lost-commits 0", recoveryTimeout))
 	if err != nil {
@@ -105,10 +110,12 @@ func (s *suite) podKill(ctx context.Context) error {
 	if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {
 		return err
 	}
+
 	r, err := e.results(ctx)
 	if err != nil {
 		return err
 	}
+
 	r.compareDowntime()
 	r.expectNoLoss()
 	r.expectTimeline()
@@ -127,10 +134,12 @@ func (s *suite) partitionAndKill(ctx context.Context, title string, synchronous 
 	if err := s.replicate(ctx, synchronous); err != nil {
 		return results{}, err
 	}
+
 	e, err := s.startWitnessed(ctx, title, cloudNativePG, "--template network-split --duration 5m --max-lost-commits 0")
 	if err != nil {
 		return results{}, err
 	}
+
 	time.Sleep(partitionTime)
 	primary := e.Status.Targets[0].Pod
 	if err := s.holdPartition(ctx, primary); err != nil {
@@ -150,6 +159,7 @@ func (s *suite) holdPartition(ctx context.Context, primary string) error {
 	if err != nil {
 		return err
 	}
+
 	var address, routes string
 	for _, p := range pods {
 		if p.Name == primary {
@@ -158,6 +168,7 @@ func (s *suite) holdPartition(ctx context.Context, primary string) error {
 			routes += "ip -n $ns route add blackhole " + p.Status.PodIP + " && "
 		}
 	}
+
 	const script = `for ns in $(ls /run/netns); do [ -z "$(ip -n $ns address show to %s)" ] || { %s echo $ns; }; done`
 	held, err := onEveryNode(ctx, fmt.Sprintf(script, address, routes))
 	if err == nil && len(held) != 1 {
@@ -170,11 +181,13 @@ func (s *suite) asynchronousLoss(ctx context.Context) error {
 	if err := s.startAudit(ctx); err != nil {
 		return err
 	}
+
 	r, err := s.partitionAndKill(ctx, "async-loss", false)
 	missing, auditErr := s.stopAudit(ctx)
 	if err := errors.Join(err, auditErr); err != nil {
 		return err
 	}
+
 	window := r.canary.LostCommits.Window
 	s.check("async-loss: the loss starts with Mooring's partition",
 		window != nil && window.Start.Sub(r.Status.StartedAt.Time) < partitionTime)
@@ -204,6 +217,7 @@ func (s *suite) scenarios(ctx context.Context) error {
 	if err := s.replicate(ctx, false); err != nil {
 		return err
 	}
+
 	// In emulation, the canary's own load triples the latency, so replica-behind keeps only its guard on errors.
 	templates := []string{"replica-behind --duration 40s --guard max-errors=1%", "network-split", "primary-lost"}
 	for _, template := range templates {
@@ -215,6 +229,7 @@ func (s *suite) scenarios(ctx context.Context) error {
 		if err := s.awaitHealthy(ctx, cloudNativePG); err != nil {
 			return err
 		}
+
 		e, err := s.startWitnessed(ctx, strings.Fields(template)[0], cloudNativePG, "--template "+template)
 		if err != nil {
 			return err
@@ -222,10 +237,12 @@ func (s *suite) scenarios(ctx context.Context) error {
 		if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {
 			return err
 		}
+
 		r, err := e.results(ctx)
 		if err != nil {
 			return err
 		}
+
 		s.check(e.title+": no split brain", !r.splitBrain())
 		s.check(e.title+": writes recovered", !r.canary.Downtime.Ongoing)
 		e.expectVerdict(true)

@@ -160,16 +160,19 @@ func (r results) compareCount(missing sets.Set[string]) {
 
 // compareLoss checks that both clients lost the commits of the same period. Both run on one node and share its clock.
 func (r results) compareLoss() {
-	lost, window := r.witness.Lost(), r.canary.LostCommits.Window
+	lost := r.witness.Lost()
+	window := r.canary.LostCommits.Window
 	r.Figures.AtLeast(r.title+": commits lost by the canary", float64(r.canary.LostCommits.Count), "", 1)
 	r.Figures.AtLeast(r.title+": commits lost by the witness", float64(len(lost)), "", 1)
 	if len(lost) == 0 || window == nil {
 		return
 	}
+
 	interval := witness.Interval
 	for _, w := range lost {
 		interval = max(interval, w.End.Sub(w.Start))
 	}
+
 	tolerance := (interval + r.canaryInterval()).Seconds()
 	r.Figures.AtMost(r.title+": difference in the first lost commit", window.Start.Sub(lost[0].End).Abs().Seconds(), "s", tolerance)
 	r.Figures.AtMost(r.title+": difference in the last lost commit", window.End.Sub(lost[len(lost)-1].End).Abs().Seconds(), "s", tolerance)

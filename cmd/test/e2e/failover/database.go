@@ -45,6 +45,7 @@ func (s *suite) prepare(ctx context.Context, d *database) error {
 	if err := s.client.List(ctx, &policies); err != nil {
 		return err
 	}
+
 	adopted := false
 	for _, p := range policies.Items {
 		if p.Name == d.name {
@@ -83,6 +84,7 @@ func (s *suite) deploy(ctx context.Context, d *database) error {
 	if err := s.applyFile(ctx, d.name+".yaml"); err != nil {
 		return err
 	}
+
 	// Each member gets a wait of its own, because they start one after another.
 	for n := 1; n <= members; n++ {
 		if err := eventually(ctx, fmt.Sprintf("%d ready members", n), func(ctx context.Context) error {
@@ -91,10 +93,12 @@ func (s *suite) deploy(ctx context.Context, d *database) error {
 			return err
 		}
 	}
+
 	s.Figures.Noted(d.name+": three members ready", "s", time.Since(start).Seconds())
 	if err := d.createLogins(s, ctx); err != nil {
 		return err
 	}
+
 	for _, login := range []struct{ use, username, role string }{
 		{"probe", "mooring", "probes/role.yaml"}, {"canary", "mooring_canary", "canary/role.yaml"},
 	} {
@@ -108,6 +112,7 @@ func (s *suite) deploy(ctx context.Context, d *database) error {
 			return err
 		}
 	}
+
 	if err := s.awaitMooring(ctx); err != nil {
 		return err
 	}
@@ -130,10 +135,12 @@ func (s *suite) adopt(ctx context.Context, d *database) error {
 	}); err != nil {
 		return err
 	}
+
 	out, err := s.mooring(ctx, "adopt")
 	if err != nil {
 		return err
 	}
+
 	s.check(d.name+": adopt prints a policy without chaos or placement",
 		strings.Contains(out, "kind: DatabasePolicy") && !strings.Contains(out, "allow: true") && !strings.Contains(out, "numa:"))
 	// Uprobes are expensive in emulation, so a drill that needs TLS text enables it.
@@ -167,10 +174,12 @@ func (s *suite) awaitHealthy(ctx context.Context, d *database) error {
 		if err := s.ready(ctx, d, members); err != nil {
 			return err
 		}
+
 		var p v1alpha1.DatabasePolicy
 		if err := s.get(ctx, d.name, &p); err != nil {
 			return err
 		}
+
 		for _, kind := range []string{v1alpha1.PolicyApplied, v1alpha1.PolicyProbed} {
 			if !meta.IsStatusConditionTrue(p.Status.Conditions, kind) {
 				return fmt.Errorf("the policy is not %s: %v", kind, meta.FindStatusCondition(p.Status.Conditions, kind))

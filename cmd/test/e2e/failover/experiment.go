@@ -25,12 +25,16 @@ type experiment struct {
 // start creates an experiment on d with flags of "kubectl mooring chaos run" and waits until its fault has started.
 func (s *suite) start(ctx context.Context, title string, d *database, flags string) (*experiment, error) {
 	// After a failover, the probes need a moment to agree with the labels, and guards need a baseline.
-	const attempts, pause = 30, 10 * time.Second
+	const (
+		attempts = 30
+		pause    = 10 * time.Second
+	)
 	for attempt := 1; ; attempt++ {
 		out, err := s.mooring(ctx, "chaos run --policy "+d.name+" "+flags+" -o name")
 		if err != nil {
 			return nil, err
 		}
+
 		e := &experiment{suite: s, title: title}
 		e.Name = out[strings.LastIndexByte(out, '/')+1:]
 		if err := e.await(ctx, "to start", func() bool { return e.Status.StartedAt != nil || e.over() }); err != nil {
@@ -39,10 +43,12 @@ func (s *suite) start(ctx context.Context, title string, d *database, flags stri
 		if e.Status.StartedAt != nil {
 			return e, nil
 		}
+
 		err = fmt.Errorf("experiment %s is %s: %v", e.Name, e.Status.Phase, e.Status.Conditions)
 		if e.Status.Phase != v1alpha1.ExperimentRefused || attempt == attempts {
 			return nil, err
 		}
+
 		s.Say("%v", err)
 		time.Sleep(pause)
 	}
@@ -105,6 +111,7 @@ func (e *experiment) expectVerdict(passes bool) {
 		if err := e.await(ctx, "to have a verdict", func() bool { return e.Status.Verdict != nil }); err != nil {
 			return err
 		}
+
 		_, _ = e.mooring(ctx, "chaos report "+e.Name) // for the log
 		junit, err := e.pipe(ctx, "", "mooring", "chaos", "report", e.Name, "-n", cluster.Namespace, "-o", "junit")
 		// An emulated server can stall for so long that a split brain is not ruled out. The result must then be unknown.
@@ -119,6 +126,7 @@ func (e *experiment) expectVerdict(passes bool) {
 		if passes {
 			e.check(e.title+": the database recovered", !e.Status.Canary.Unrecovered)
 		}
+
 		if slices.ContainsFunc(e.Status.Canary.Timeline, func(x v1alpha1.FailoverEvent) bool { return x.Step == v1alpha1.StepPromotion }) {
 			e.check(e.title+": the verdict has the failover", v.Failover == v1alpha1.FailoverHappened)
 		}

@@ -76,6 +76,7 @@ func choose(list string) ([]drill, error) {
 	if list == "" {
 		return drills, nil
 	}
+
 	var chosen []drill
 	for name := range strings.SplitSeq(list, ",") {
 		i := slices.IndexFunc(drills, func(d drill) bool { return d.name == name })
@@ -159,7 +160,9 @@ func newClient(kubeconfig string) (client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.QPS, config.Proxy = -1, noProxy
+
+	config.QPS = -1
+	config.Proxy = noProxy
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
 		return nil, err

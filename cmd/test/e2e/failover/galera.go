@@ -57,10 +57,12 @@ func (s *suite) killGaleraMember(ctx context.Context) error {
 	if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {
 		return err
 	}
+
 	r, err := e.results(ctx)
 	if err != nil {
 		return err
 	}
+
 	r.expectReplication(v1alpha1.ReplicationSynchronous)
 	r.expectNoLoss()
 	s.check("galera: several writable members are not a split brain", !r.splitBrain())

@@ -73,6 +73,7 @@ func (s *suite) install(ctx context.Context) error {
 	); err != nil {
 		return err
 	}
+
 	for workload, patch := range workloads {
 		if _, err := s.pipe(ctx, "", "patch", workload, "-n", system, "-p", patch); err != nil {
 			return err
@@ -84,9 +85,11 @@ func (s *suite) install(ctx context.Context) error {
 			}
 		}
 	}
+
 	if err := s.applyFile(ctx, "witness.yaml"); err != nil {
 		return err
 	}
+
 	return s.kubectl(ctx,
 		"taint node node1 node2 installing-",
 		"apply -n "+cluster.Namespace+" -k "+filepath.Join(s.Source, "deploy", "scenarios"),

@@ -12,6 +12,7 @@ func (s *suite) schedule(ctx context.Context) error {
 	if err := s.applyFile(ctx, "schedule.yaml"); err != nil {
 		return err
 	}
+
 	var schedule v1alpha1.ChaosSchedule
 	if err := eventually(ctx, "the schedule to come due", func(ctx context.Context) error {
 		err := s.get(ctx, "every-minute", &schedule)
@@ -22,9 +23,11 @@ func (s *suite) schedule(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	if err := s.patch(ctx, "chaosschedule/every-minute", `{"spec":{"suspend":true}}`); err != nil {
 		return err
 	}
+
 	e := &experiment{suite: s, title: "schedule"}
 	e.Name = schedule.Status.LastExperiment
 	if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {

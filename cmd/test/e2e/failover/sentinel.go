@@ -38,6 +38,7 @@ func (s *suite) createRedisLogins(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	_, canary, _ := strings.Cut(config, "\nuser ")
 	commands := "ACL SETUSER mooring on >own-secret +auth +ping +role +info\nACL SETUSER " + canary
 	for i := range members {
@@ -62,10 +63,12 @@ func (s *suite) freezeRedisPrimary(ctx context.Context) error {
 	if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {
 		return err
 	}
+
 	r, err := e.results(ctx)
 	if err != nil {
 		return err
 	}
+
 	r.compareDowntime()
 	r.expectTimeline()
 	outage, _ := r.witness.Outage()
@@ -81,14 +84,17 @@ func (s *suite) promoteSecondPrimary(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	promoted := e.Status.Targets[0].Pod
 	if _, err := s.exec(ctx, promoted, "", "redis-cli -e replicaof no one"); err != nil {
 		return err
 	}
+
 	r, err := e.results(ctx)
 	if err != nil {
 		return err
 	}
+
 	s.check("two-primaries: the promoted replica is reported as a second primary",
 		r.splitBrain() && slices.Contains(r.canary.SplitBrain.Periods[0].Pods, promoted))
 	r.expectNoLoss()

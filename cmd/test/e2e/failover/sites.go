@@ -31,9 +31,11 @@ func (s *suite) zones(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	if err := s.patch(ctx, "databasepolicy/orders", `{"spec":{"chaos":{"maxAffected":null,"allowQuorumLoss":null}}}`); err != nil {
 		return err
 	}
+
 	e, err := s.start(ctx, "zones", cloudNativePG, "--zone zone-b"+partition)
 	if err != nil {
 		return err
@@ -41,6 +43,7 @@ func (s *suite) zones(ctx context.Context) error {
 	if err := e.finish(ctx, v1alpha1.ExperimentRecovered); err != nil {
 		return err
 	}
+
 	s.check("zones: the drill targets the instance in the minority zone",
 		len(e.Status.Targets) == 1 && e.Status.Targets[0].Pod == loneInstance)
 	s.Figures.AtLeast("zones: packets dropped between the zones", float64(e.Status.Hits), "", 1)
@@ -53,15 +56,18 @@ func (s *suite) nodeLoss(ctx context.Context) error {
 	if err := s.get(ctx, loneInstance, &pod); err != nil {
 		return err
 	}
+
 	e, err := s.start(ctx, "node-loss", cloudNativePG, "--pods "+loneInstance+" --fault net-refuse --duration 40s")
 	if err != nil {
 		return err
 	}
+
 	address := net.JoinHostPort(pod.Status.PodIP, "5432")
 	s.check("node-loss: the instance refuses connections during the fault", accepts(address) != nil)
 	if err := cluster.SetLink(2, false); err != nil {
 		return err
 	}
+
 	time.Sleep(time.Until(e.Status.Deadline.Add(10 * time.Second)))
 	err = e.await(ctx, "to be readable", func() bool { return true })
 	s.Say("without its node, %s is %s: %v", e.Name, e.Status.Phase, e.Status.Conditions)
@@ -69,6 +75,7 @@ func (s *suite) nodeLoss(ctx context.Context) error {
 	if err := errors.Join(err, cluster.SetLink(2, true), e.await(ctx, "to end", e.over)); err != nil {
 		return err
 	}
+
 	s.Say("with its node, %s is %s: %v", e.Name, e.Status.Phase, e.Status.Conditions)
 	if err := eventually(ctx, "the fault to be gone", func(context.Context) error { return accepts(address) }); err != nil {
 		return err

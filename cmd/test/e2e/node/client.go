@@ -135,6 +135,7 @@ func (c *Client) call(ctx context.Context, method, path string, body io.Reader, 
 	if err != nil {
 		return fmt.Errorf("ask the guest: %w", err)
 	}
+
 	response, err := c.http.Do(request)
 	if err != nil {
 		return fmt.Errorf("ask the guest: %w", err)
@@ -144,6 +145,7 @@ func (c *Client) call(ctx context.Context, method, path string, body io.Reader, 
 	if err != nil {
 		return fmt.Errorf("read the guest's answer: %w", err)
 	}
+
 	if response.StatusCode != http.StatusOK {
 		err := fmt.Errorf("the guest: %s", strings.TrimSpace(string(b)))
 		if response.StatusCode == http.StatusNotFound {
@@ -151,6 +153,7 @@ func (c *Client) call(ctx context.Context, method, path string, body io.Reader, 
 		}
 		return err
 	}
+
 	switch into := into.(type) {
 	case nil:
 		return nil

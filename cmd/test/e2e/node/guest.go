@@ -46,6 +46,7 @@ func Run(ctx context.Context, profile Profile, member Member, credentials string
 	if err := os.Setenv("PATH", filepath.Join(StateDir, "bin")+":"+os.Getenv("PATH")); err != nil {
 		return fmt.Errorf("set PATH: %w", err)
 	}
+
 	g := &guest{
 		profile: profile, member: member, credentials: credentials,
 		ended: make(chan error, 4), halt: make(chan struct{}, 1),
@@ -75,6 +76,7 @@ func Run(ctx context.Context, profile Profile, member Member, credentials string
 		}
 		g.done(step.name)
 	}
+
 	fmt.Println(Ready)
 	select {
 	case err := <-g.ended:

@@ -55,7 +55,8 @@ func TestClientRunsCommands(t *testing.T) {
 	})
 	t.Run("and kills them at the deadline with their children", func(t *testing.T) {
 		mark := filepath.Join(t.TempDir(), "pid")
-		r, err := run(t.Context(), command{Args: []string{"/bin/sh", "-c", "sleep 1000 & echo $! >" + mark + "; wait"}, Limit: 200 * time.Millisecond})
+		r, err := run(t.Context(),
+			command{Args: []string{"/bin/sh", "-c", "sleep 1000 & echo $! >" + mark + "; wait"}, Limit: 200 * time.Millisecond})
 		require.ErrorContains(t, err, "did not end in 200ms")
 		require.Zero(t, r)
 		b, err := os.ReadFile(mark)

@@ -71,7 +71,8 @@ func Profiles() []Profile {
 // Failover returns the profile of the failover test: two nodes like those of the default profile.
 func Failover() Profile {
 	p := Profiles()[0]
-	p.Name, p.Services = "failover", true
+	p.Name = "failover"
+	p.Services = true
 	// Preemption and hardening cost emulation time that two nodes do not have.
 	p.KernelParameters = "preempt=none clearcpuid=smap,pku hardened_usercopy=off"
 	// Each switch between processes empties QEMU's TLB and jump cache. Long time slices halve the number of switches.

@@ -48,6 +48,7 @@ func handleSample(w http.ResponseWriter, r *http.Request) {
 			return strconv.FormatUint(n, 10), err
 		}
 	}
+
 	for out := json.NewEncoder(w); r.Context().Err() == nil; time.Sleep(SampleInterval) {
 		before := time.Now()
 		value, err := read()
@@ -68,6 +69,7 @@ func (c *Client) Sample(ctx context.Context, source string, receive func(Sample)
 	if err != nil {
 		return err
 	}
+
 	response, err := c.http.Do(request)
 	if err != nil {
 		return fmt.Errorf("sample %s: %w", source, err)
@@ -77,6 +79,7 @@ func (c *Client) Sample(ctx context.Context, source string, receive func(Sample)
 		message, _ := io.ReadAll(response.Body) // the status is already an error
 		return fmt.Errorf("sample %s: %s", source, strings.TrimSpace(string(message)))
 	}
+
 	for in := json.NewDecoder(response.Body); ; {
 		var s Sample
 		if err := in.Decode(&s); err != nil {

@@ -67,7 +67,8 @@ func run(ctx context.Context, c command) (Result, error) {
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, c.Args[0], c.Args[1:]...)
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second
@@ -123,12 +124,14 @@ func (g *guest) handleStatus(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (g *guest) handleService(w http.ResponseWriter, r *http.Request) {
-	name, do := r.URL.Query().Get("name"), r.URL.Query().Get("do")
+	name := r.URL.Query().Get("name")
+	do := r.URL.Query().Get("do")
 	s, ok := g.services[name]
 	if !ok {
 		fail(w, fmt.Errorf("no service %q", name))
 		return
 	}
+
 	var err error
 	switch do {
 	case "start":
@@ -140,6 +143,7 @@ func (g *guest) handleService(w http.ResponseWriter, r *http.Request) {
 	default:
 		err = fmt.Errorf("cannot %q a service", do)
 	}
+
 	if err != nil {
 		fail(w, err)
 	}

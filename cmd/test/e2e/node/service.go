@@ -53,6 +53,7 @@ func (s *service) start() error {
 	if err != nil {
 		return err
 	}
+
 	limit := time.After(readyLimit)
 	for !s.ready() {
 		select {
@@ -73,12 +74,15 @@ func (s *service) launch() (<-chan struct{}, error) {
 	if s.state == "runs" {
 		return nil, fmt.Errorf("start %s: it runs", s.name)
 	}
+
 	cmd := exec.Command("systemctl", "start", "--wait", s.name)
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", s.name, err)
 	}
+
 	done := make(chan struct{})
-	s.done, s.state = done, "runs"
+	s.done = done
+	s.state = "runs"
 	go func() {
 		err := cmd.Wait()
 		s.mu.Lock()
@@ -87,6 +91,7 @@ func (s *service) launch() (<-chan struct{}, error) {
 		if !wanted {
 			s.state = "ended"
 		}
+
 		s.mu.Unlock()
 		close(done)
 		if !wanted {
@@ -108,12 +113,14 @@ func (s *service) end(signal syscall.Signal) error {
 		s.mu.Unlock()
 		return nil
 	}
+
 	s.state = "stopping"
 	done := s.done
 	s.mu.Unlock()
 	if err := s.signal(signal); err != nil {
 		return err
 	}
+
 	select {
 	case <-done:
 		return nil
@@ -122,6 +129,7 @@ func (s *service) end(signal syscall.Signal) error {
 	if err := s.signal(syscall.SIGKILL); err != nil {
 		return err
 	}
+
 	<-done
 	return nil
 }

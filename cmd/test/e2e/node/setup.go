@@ -19,7 +19,8 @@ import (
 var files embed.FS
 
 func (g *guest) network(ctx context.Context) error {
-	name, ip := g.member.Name(), g.member.IP()
+	name := g.member.Name()
+	ip := g.member.IP()
 	if err := unix.Sethostname([]byte(name)); err != nil {
 		return fmt.Errorf("set hostname: %w", err)
 	}
@@ -37,6 +38,7 @@ func (g *guest) network(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	if err := sh(ctx,
 		"modprobe -a veth bridge dm-mod",
 		"ip addr add "+ip+"/24 dev eth0",
@@ -45,6 +47,7 @@ func (g *guest) network(ctx context.Context) error {
 	); err != nil || g.member != 1 {
 		return err
 	}
+
 	return sh(ctx,
 		// A macvlan interface cannot reach its parent, so the kubelet's probes need a sibling.
 		"ip link add macvlan0 link eth0 type macvlan mode bridge",
@@ -84,8 +87,10 @@ func (g *guest) volumes(ctx context.Context) error {
 	if err := sh(ctx, "umount /scratch", "vgcreate --yes --force data /dev/vda"); err != nil {
 		return err
 	}
+
 	for _, pod := range g.profile.Volumes {
-		device, dir := "/dev/data/"+pod, VolumeDir(pod)
+		device := "/dev/data/" + pod
+		dir := VolumeDir(pod)
 		if err := sh(ctx,
 			"lvcreate --yes --size 512M --name "+pod+" data",
 			"mkfs.xfs -q -K -m bigtime=0,inobtcount=0 "+device, // Linux 4.19 cannot mount these features
@@ -103,10 +108,12 @@ func configuration(p Profile, m Member) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("parse configuration: %w", err)
 	}
+
 	containerd := "containerd-1.toml"
 	if p.Containerd == "2" {
 		containerd = "containerd-2.toml"
 	}
+
 	values := struct {
 		Profile
 		Member Member
@@ -143,6 +150,7 @@ func (g *guest) configure(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range []string{"ca.crt", "kubelet.conf", "kube-proxy.conf"} {
 		b, err := os.ReadFile(filepath.Join(g.credentials, name))
 		if err != nil {
@@ -153,6 +161,7 @@ func (g *guest) configure(ctx context.Context) error {
 	if err := writeAll(content); err != nil {
 		return err
 	}
+
 	// On a saturated node, containerd needs as much CPU as all pods together, or it misses its own timeouts.
 	return sh(ctx, "systemctl daemon-reload", "systemctl start warm.slice",
 		"systemctl set-property --runtime system.slice CPUWeight="+strconv.Itoa(systemWeight[g.profile.Cgroup]))

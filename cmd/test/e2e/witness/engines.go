@@ -38,6 +38,7 @@ func connectPostgreSQL(ctx context.Context, t Target, run int64) (connection, er
 	if err != nil {
 		return nil, err
 	}
+
 	config.DialFunc = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	conn, err := pgconn.ConnectConfig(ctx, config)
 	if err != nil {
@@ -76,14 +77,19 @@ type mariaDB struct {
 
 func connectMariaDB(ctx context.Context, t Target, run int64) (connection, error) {
 	config := mysql.NewConfig()
-	config.Net, config.Addr, config.Timeout = "tcp", t.Address, dialTimeout
-	config.User, config.Passwd, config.DBName = t.Username, t.Password, t.Database
+	config.Net = "tcp"
+	config.Addr = t.Address
+	config.Timeout = dialTimeout
+	config.User = t.Username
+	config.Passwd = t.Password
+	config.DBName = t.Database
 	// A Galera member must apply all earlier commits before it answers a read.
 	config.Params = map[string]string{"wsrep_sync_wait": "1"}
 	connector, err := mysql.NewConnector(config)
 	if err != nil {
 		return nil, err
 	}
+
 	db := sql.OpenDB(connector)
 	if err := db.PingContext(ctx); err != nil {
 		db.Close()
@@ -137,6 +143,7 @@ func connectRedis(ctx context.Context, t Target, run int64) (connection, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	conn, err := redis.DialContext(ctx, "tcp", strings.Join(address, ":"),
 		append(timeouts, redis.DialUsername(t.Username), redis.DialPassword(t.Password))...)
 	if err != nil {

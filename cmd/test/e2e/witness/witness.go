@@ -55,6 +55,7 @@ func Serve(ctx context.Context) error {
 		if current != nil {
 			current.stop()
 		}
+
 		current = &run{id: time.Now().UnixMilli(), done: make(chan struct{})}
 		var writing context.Context
 		writing, current.stop = context.WithCancel(ctx)
@@ -111,6 +112,7 @@ func (r *run) start(ctx context.Context) error {
 			return err
 		}
 	}
+
 	go r.loop(ctx, c)
 	return nil
 }
@@ -118,7 +120,8 @@ func (r *run) start(ctx context.Context) error {
 func (r *run) loop(ctx context.Context, c connection) {
 	defer close(r.done)
 	for tick := time.Tick(Interval); ctx.Err() == nil; <-tick {
-		w, err := Write{Start: time.Now()}, error(nil)
+		w := Write{Start: time.Now()}
+		err := error(nil)
 		if c == nil {
 			c, err = r.connect(ctx)
 		}
@@ -127,13 +130,16 @@ func (r *run) loop(ctx context.Context, c connection) {
 			err = c.write(limited, len(r.writes))
 			cancel()
 		}
-		w.End, w.Acknowledged = time.Now(), err == nil
+
+		w.End = time.Now()
+		w.Acknowledged = err == nil
 		r.writes = append(r.writes, w)
 		if err != nil && c != nil {
 			c.close()
 			c = nil
 		}
 	}
+
 	if c != nil {
 		c.close()
 	}
@@ -144,6 +150,7 @@ func (r *run) finish(ctx context.Context) (Record, error) {
 	if r == nil {
 		return nil, errors.New("the witness was not started")
 	}
+
 	r.stop()
 	<-r.done
 	c, err := r.connect(ctx)

@@ -89,7 +89,8 @@ func New(o Options) (s *Server, err error) {
 		return nil, err
 	}
 
-	s.Config.QPS, s.Config.Proxy = -1, http.ProxyURL(nil)
+	s.Config.QPS = -1
+	s.Config.Proxy = http.ProxyURL(nil)
 	s.Client, err = kubernetes.NewForConfig(s.Config)
 	return s, err
 }
@@ -117,7 +118,8 @@ func (s *Server) Up(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	o, key := s.options, s.Path("server/tls.key")
+	o := s.options
+	key := s.Path("server/tls.key")
 
 	s.Process, err = s.start("kube-apiserver", append([]string{
 		"--etcd-servers=" + s.etcdURL, "--bind-address=" + o.Address, "--advertise-address=" + o.Address,
@@ -142,7 +144,9 @@ func (s *Server) startEtcd(ctx context.Context) error {
 	if err := cmp.Or(clientErr, peerErr); err != nil {
 		return err
 	}
-	url, peer := fmt.Sprint("http://127.0.0.1:", clientPort), fmt.Sprint("http://127.0.0.1:", peerPort)
+
+	url := fmt.Sprint("http://127.0.0.1:", clientPort)
+	peer := fmt.Sprint("http://127.0.0.1:", peerPort)
 	etcd, err := s.Start("etcd", exec.Command(rig.Cached("control/usr/bin/etcd"), append([]string{
 		"--data-dir=" + s.Path("etcd"), "--listen-client-urls=" + url, "--advertise-client-urls=" + url,
 		"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=default=" + peer,
@@ -150,6 +154,7 @@ func (s *Server) startEtcd(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: run cmd/test/setup.sh kube", err)
 	}
+
 	s.etcdURL = url
 	return etcd.Await(ctx, startTimeout, "etcd", func(ctx context.Context) error {
 		_, err := rig.Get(ctx, url+"/health")

@@ -60,10 +60,12 @@ func (a *Authority) Issue(s Subject) (pair Pair, err error) {
 	if err != nil {
 		return pair, err
 	}
+
 	usage := x509.ExtKeyUsageClientAuth
 	if len(s.DNS)+len(s.IPs) > 0 {
 		usage = x509.ExtKeyUsageServerAuth
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
 		Subject: pkix.Name{CommonName: s.Name, Organization: s.Groups}, DNSNames: s.DNS, IPAddresses: s.IPs,
 		NotBefore: a.certificate.NotBefore, NotAfter: a.certificate.NotAfter,
@@ -72,6 +74,7 @@ func (a *Authority) Issue(s Subject) (pair Pair, err error) {
 	if err != nil {
 		return pair, err
 	}
+
 	pair.Certificate = pem.EncodeToMemory(&pem.Block{Type: certutil.CertificateBlockType, Bytes: der})
 	pair.Key, err = keyutil.MarshalPrivateKeyToPEM(key)
 	return pair, err

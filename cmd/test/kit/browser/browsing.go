@@ -30,10 +30,12 @@ func Measure(t *testing.T, page string, width int, script string, out any, args 
 	if err := os.WriteFile(file, fmt.Appendf(nil, measuring, width, html.EscapeString(page), script), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	root, err := nethtml.Parse(strings.NewReader(string(Run(t, append(args, "--dump-dom", "file://"+file)...))))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for n := range root.Descendants() {
 		if n.Data == "pre" && n.FirstChild != nil {
 			if err := json.Unmarshal([]byte(n.FirstChild.Data), out); err != nil {
@@ -69,11 +71,15 @@ func chromium(t *testing.T, args ...string) *exec.Cmd {
 		}
 		cache = filepath.Join(dir, "mooring")
 	}
-	tree, dir := filepath.Join(cache, "browser"), t.TempDir()
+
+	tree := filepath.Join(cache, "browser")
+	dir := t.TempDir()
 	fonts := filepath.Join(dir, "fonts.conf")
-	if err := os.WriteFile(fonts, fmt.Appendf(nil, "<fontconfig><dir>%s/usr/share/fonts</dir><cachedir>%s</cachedir></fontconfig>", tree, dir), 0o600); err != nil {
+	if err := os.WriteFile(fonts,
+		fmt.Appendf(nil, "<fontconfig><dir>%s/usr/share/fonts</dir><cachedir>%s</cachedir></fontconfig>", tree, dir), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	// The sandbox needs privileges that a build machine may lack. The page is trusted.
 	cmd := exec.CommandContext(t.Context(), filepath.Join(tree, "usr/lib/chromium/chromium-headless-shell"),
 		append([]string{"--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--user-data-dir=" + dir}, args...)...)

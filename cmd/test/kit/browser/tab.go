@@ -34,13 +34,19 @@ func NewTab(t *testing.T) *Tab {
 	tab.check(err)
 	cmd := chromium(t, "--remote-debugging-pipe")
 	// The browser exits when the pipe closes. Killing it would leave its children writing to the test's directory.
-	cmd.ExtraFiles, cmd.Cancel, cmd.WaitDelay = []*os.File{browserIn, browserOut}, requests.Close, hangTimeout
+	cmd.ExtraFiles = []*os.File{browserIn, browserOut}
+	cmd.Cancel = requests.Close
+	cmd.WaitDelay = hangTimeout
 	cmd.Stderr = &strings.Builder{} // makes Wait include the children
 	tab.check(cmd.Start())
 	browserIn.Close()
 	browserOut.Close()
-	t.Cleanup(func() { _, _ = cmd.Wait(), replies.Close() })
-	tab.requests, tab.replies = requests, bufio.NewReader(replies)
+	t.Cleanup(func() {
+		_ = cmd.Wait()
+		_ = replies.Close()
+	})
+	tab.requests = requests
+	tab.replies = bufio.NewReader(replies)
 	var ids struct{ TargetID, SessionID string }
 	tab.check(tab.call("Target.createTarget", params{"url": "about:blank"}, &ids))
 	tab.check(tab.call("Target.attachToTarget", params{"targetId": ids.TargetID, "flatten": true}, &ids))
@@ -66,6 +72,7 @@ func (tab *Tab) call(method string, p params, result any) error {
 	if tab.session != "" {
 		request["sessionId"] = tab.session
 	}
+
 	data, err := json.Marshal(request)
 	tab.check(err)
 	_, err = tab.requests.Write(append(data, 0))
@@ -148,6 +155,7 @@ func (tab *Tab) Await(expression string) string {
 			return value
 		}
 	}
+
 	tab.t.Fatalf("%s is not true on this page: %s", expression, evaluate("location.href + document.body.innerText"))
 	return ""
 }

@@ -32,6 +32,7 @@ func Check(t testing.TB, name string, facts []string) {
 	if release() == "" || !errors.Is(err, fs.ErrNotExist) {
 		must(t, err)
 	}
+
 	lines := strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
 	if lost := missing(lines, facts); len(lost) > 0 {
 		t.Errorf("incompatible change: these lines of %s no longer hold; restore what they name:\n%s",
@@ -41,6 +42,7 @@ func Check(t testing.TB, name string, facts []string) {
 	if release() == "" || t.Failed() {
 		return
 	}
+
 	lines = append(lines, missing(facts, lines)...)
 	slices.Sort(lines)
 	must(t, os.MkdirAll(filepath.Dir(path), 0o755))
@@ -52,7 +54,8 @@ func missing(want, have []string) []string {
 	holds := map[string]bool{}
 	for _, fact := range have {
 		subject, _, _ := strings.Cut(fact, " = ")
-		holds[fact], holds[subject] = true, true
+		holds[fact] = true
+		holds[subject] = true
 	}
 	return slices.DeleteFunc(slices.Clone(want), func(line string) bool { return holds[line] })
 }

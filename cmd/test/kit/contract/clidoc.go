@@ -58,16 +58,19 @@ func writeFlags(b *strings.Builder, cmd *cobra.Command) {
 	if !cmd.HasAvailableLocalFlags() {
 		return
 	}
+
 	b.WriteString("\n| Flag | Default | Description |\n|---|---|---|\n")
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if f.Hidden {
 			return
 		}
+
 		value, usage := pflag.UnquoteUsage(f)
 		name := strings.TrimSpace("--" + f.Name + " " + value)
 		if f.Shorthand != "" {
 			name = "-" + f.Shorthand + ", " + name
 		}
+
 		defaultValue := ""
 		if !slices.Contains([]string{"", "false", "0", "0s", "[]"}, f.DefValue) {
 			defaultValue = "`" + f.DefValue + "`"

@@ -37,11 +37,13 @@ func CommandFacts(name string, root *cobra.Command, hostDefaults ...string) []st
 		for _, alias := range cmd.Aliases {
 			facts = append(facts, path+" alias "+alias)
 		}
+
 		add := func(f *pflag.Flag) {
 			value := fmt.Sprintf("%q", f.DefValue)
 			if slices.Contains(hostDefaults, f.Name) && f.DefValue == hostname {
 				value = "HOSTNAME"
 			}
+
 			fact := fmt.Sprintf("%s --%s %s default %s", path, f.Name, f.Value.Type(), value)
 			if f.NoOptDefVal != "" && f.Value.Type() != "bool" {
 				fact += fmt.Sprintf(" bare %q", f.NoOptDefVal)

@@ -55,7 +55,8 @@ func TestFixtureIsNeverOverwritten(t *testing.T) {
 }
 
 func TestCommandFacts(t *testing.T) {
-	root, sub := &cobra.Command{Use: "tool"}, &cobra.Command{Use: "get NAME", Aliases: []string{"g"}}
+	root := &cobra.Command{Use: "tool"}
+	sub := &cobra.Command{Use: "get NAME", Aliases: []string{"g"}}
 	root.PersistentFlags().IntP("count", "c", 3, "")
 	root.AddCommand(sub)
 	require.Equal(t, []string{

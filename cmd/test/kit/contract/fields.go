@@ -29,7 +29,8 @@ func UsesEveryField[T any](t testing.TB, sample *T, f func(*T) any, ignored Igno
 	var problems []string
 	for parent, names := range ignored {
 		for name := range strings.FieldsSeq(names) {
-			name, before := fieldPath(parent, name), len(used)
+			name := fieldPath(parent, name)
+			before := len(used)
 			for path := range used {
 				if strings.HasPrefix(path+".", name+".") {
 					if used[path] {
@@ -38,11 +39,13 @@ func UsesEveryField[T any](t testing.TB, sample *T, f func(*T) any, ignored Igno
 					delete(used, path)
 				}
 			}
+
 			if len(used) == before {
 				problems = append(problems, name+" is ignored but does not exist")
 			}
 		}
 	}
+
 	for path := range used {
 		if !used[path] {
 			problems = append(problems, path+" has no effect")

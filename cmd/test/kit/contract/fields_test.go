@@ -19,7 +19,8 @@ func TestUsesEveryField(t *testing.T) {
 		"Limits.Read is ignored but has an effect": {"": "Limit Note Limits"},
 		"Old is ignored but does not exist":        {"": "Limit Note Old", "Limits": "Write"},
 	} {
-		r, sample := &recorder{TB: t}, Filled[spec]()
+		r := &recorder{TB: t}
+		sample := Filled[spec]()
 		UsesEveryField(r, sample, func(s *spec) any { return s.Limits[0].Read }, ignored)
 		_, problems, _ := strings.Cut(r.failure, "\n")
 		require.Equal(t, want, problems)

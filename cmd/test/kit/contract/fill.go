@@ -45,6 +45,7 @@ func fill(v reflect.Value, name string, open map[reflect.Type]int) {
 	if k := v.Kind(); (k == reflect.Pointer || k == reflect.Slice || k == reflect.Map) && open[v.Type().Elem()] > 1 {
 		return
 	}
+
 	number := crc32.ChecksumIEEE([]byte(name))%100 + 2
 	switch kind := v.Kind(); {
 	case v.CanInt():
@@ -68,7 +69,8 @@ func fill(v reflect.Value, name string, open map[reflect.Type]int) {
 			fill(v.Index(i), name, open)
 		}
 	case kind == reflect.Map:
-		key, item := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+		key := reflect.New(v.Type().Key()).Elem()
+		item := reflect.New(v.Type().Elem()).Elem()
 		fill(key, "key", open)
 		fill(item, name, open)
 		v.Set(reflect.MakeMap(v.Type()))

@@ -21,10 +21,12 @@ func Fixture(t *testing.T, name string, write, load func(t *testing.T, dir strin
 				write(t, dir)
 			}
 		}
+
 		paths := Fixtures(t, name)
 		if len(paths) == 0 {
 			t.Fatalf("no release has the fixture %s; run this test with MOORING_RELEASE set to write it", name)
 		}
+
 		for _, path := range paths {
 			dir := filepath.Dir(path)
 			t.Run(filepath.Base(dir), func(t *testing.T) { load(t, Copy(t, dir)) })

@@ -40,6 +40,7 @@ func cgroupRoot(t testing.TB) string {
 			return fields[4]
 		}
 	}
+
 	require.FailNow(t, "no cgroup v2 is mounted")
 	return ""
 }

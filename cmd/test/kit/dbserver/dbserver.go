@@ -56,7 +56,8 @@ type Server struct {
 // in the tree's usual places.
 func Command(ctx context.Context, root, user, name string, args ...string) (*exec.Cmd, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Path, cmd.Err = name, nil
+	cmd.Path = name
+	cmd.Err = nil
 	if !filepath.IsAbs(name) {
 		for _, dir := range []string{postgresBin(root), "/usr/sbin", "/usr/bin", "/sbin", "/bin"} {
 			if _, err := os.Stat(filepath.Join(root, dir, name)); err == nil {
@@ -65,10 +66,12 @@ func Command(ctx context.Context, root, user, name string, args ...string) (*exe
 			}
 		}
 	}
+
 	cred, err := credential(root, user)
 	if err != nil {
 		return nil, err
 	}
+
 	cmd.Dir = "/"
 	cmd.Env = []string{"PATH=" + postgresBin(root) + ":/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/"}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: root, Credential: cred}
@@ -80,10 +83,12 @@ func credential(root, user string) (*syscall.Credential, error) {
 	if user == "" {
 		return nil, nil
 	}
+
 	b, err := os.ReadFile(filepath.Join("/", root, "etc/passwd"))
 	if err != nil {
 		return nil, fmt.Errorf("read passwd: %w", err)
 	}
+
 	for line := range strings.Lines(string(b)) {
 		f := strings.Split(strings.TrimSpace(line), ":")
 		if len(f) < 4 || f[0] != user {
@@ -106,6 +111,7 @@ func StartPostgres(ctx context.Context, o Options) (*Server, error) {
 	if err := seed(ctx, o, "postgres", "/var/lib/postgresql/"+version+"/main", "0700"); err != nil {
 		return nil, err
 	}
+
 	dir := filepath.Join("/", o.Root, o.Dir)
 	for name, text := range map[string]string{
 		"pg_hba.conf":   "local all all trust\nhost all all all trust\n",
@@ -130,7 +136,8 @@ func StartMariaDB(ctx context.Context, o Options) (*Server, error) {
 	args := []string{
 		"--no-defaults", "--datadir=" + o.Dir, "--user=mysql", "--skip-grant-tables", "--skip-networking=0", "--skip-name-resolve",
 		"--bind-address=" + o.Address, "--port=" + strconv.Itoa(o.Port), "--socket=" + filepath.Join(o.Dir, "sock"),
-		"--pid-file=" + filepath.Join(o.Dir, "pid"), "--innodb-buffer-pool-size=64M", "--innodb-flush-log-at-trx-commit=0", "--performance-schema=off",
+		"--pid-file=" + filepath.Join(o.Dir, "pid"), "--innodb-buffer-pool-size=64M", "--innodb-flush-log-at-trx-commit=0",
+		"--performance-schema=off",
 	}
 	return start(ctx, o, "mysql", "mariadbd", append(args, o.Args...)...)
 }
@@ -144,6 +151,7 @@ func seed(ctx context.Context, o Options, user, from, mode string) error {
 		}
 		return nil
 	}
+
 	script := `set -e; mkdir -p "$(dirname "$1")"; rm -rf "$1"
 		if [ -e "$2.tar" ]; then mkdir "$1"; tar -xf "$2.tar" -C "$1"; else cp -a "$2" "$1"; fi
 		rm -f "$1/postmaster.pid"; chown -R "$3:" "$1"; chmod "$4" "$1"; chmod a+x "$(dirname "$1")"`
@@ -163,17 +171,25 @@ func start(ctx context.Context, o Options, user, program string, args ...string)
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{Options: o, cmd: cmd, log: filepath.Join(os.TempDir(), fmt.Sprintf("%s-%d.log", filepath.Base(program), o.Port)), done: make(chan error, 1)}
+
+	s := &Server{
+		Options: o,
+		cmd:     cmd,
+		log:     filepath.Join(os.TempDir(), fmt.Sprintf("%s-%d.log", filepath.Base(program), o.Port)),
+		done:    make(chan error, 1),
+	}
 	log, err := os.Create(s.log)
 	if err != nil {
 		return nil, fmt.Errorf("make server log: %w", err)
 	}
 	defer log.Close()
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	if err := inNetns(o.Netns, s.run); err != nil {
 		return nil, fmt.Errorf("start %s: %w", program, err)
 	}
+
 	s.PID = cmd.Process.Pid
 	if err := s.wait(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("wait for %s: %w", program, err), s.Stop())
@@ -236,21 +252,28 @@ func (s *Server) ready(ctx context.Context) error {
 // output.
 func (s *Server) Query(ctx context.Context, sql string) (string, error) {
 	port := strconv.Itoa(s.Port)
-	name, args := "psql", []string{"-h", s.Address, "-p", port, "-U", "postgres", "-XAtq", "-v", "ON_ERROR_STOP=1", "-c", sql, "postgres"}
+	name := "psql"
+	args := []string{"-h", s.Address, "-p", port, "-U", "postgres", "-XAtq", "-v", "ON_ERROR_STOP=1", "-c", sql, "postgres"}
 	switch base := filepath.Base(s.cmd.Path); base {
 	case "mariadbd": // whose client asks for TLS since 11.4
-		name, args = "mariadb", []string{"--no-defaults", "--skip-ssl", "-h", s.Address, "-P", port, "-u", "root", "-BN", "-e", sql}
+		name = "mariadb"
+		args = []string{"--no-defaults", "--skip-ssl", "-h", s.Address, "-P", port, "-u", "root", "-BN", "-e", sql}
 	case "mysqld": // whose client is beside it
-		name, args = filepath.Join(filepath.Dir(s.cmd.Path), "mysql"), []string{"--no-defaults", "--ssl-mode=DISABLED", "-h", s.Address, "-P", port, "-u", "root", "-BN", "-e", sql}
+		name = filepath.Join(filepath.Dir(s.cmd.Path), "mysql")
+		args = []string{"--no-defaults", "--ssl-mode=DISABLED", "-h", s.Address, "-P", port, "-u", "root", "-BN", "-e", sql}
 	case "redis-server", "valkey-server":
-		name, args = strings.TrimSuffix(base, "server")+"cli", append([]string{"-h", s.Address, "-p", port}, strings.Fields(sql)...)
+		name = strings.TrimSuffix(base, "server") + "cli"
+		args = append([]string{"-h", s.Address, "-p", port}, strings.Fields(sql)...)
 	}
+
 	cmd, err := Command(ctx, s.Root, "", name, args...)
 	if err != nil {
 		return "", err
 	}
+
 	var out, stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &stderr
+	cmd.Stdout = &out
+	cmd.Stderr = &stderr
 	if err := cmd.Run(); err != nil {
 		return out.String(), fmt.Errorf("%s: %w: %s", name, err, strings.TrimSpace(stderr.String()))
 	}
@@ -299,6 +322,7 @@ func (s *Server) Stop() error {
 	if err := s.cmd.Process.Signal(sig); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return fmt.Errorf("stop server: %w", err)
 	}
+
 	select {
 	case err := <-s.done:
 		s.done <- err
@@ -343,11 +367,13 @@ func inNetns(path string, f func() error) error {
 			runtime.UnlockOSThread()
 			return
 		}
+
 		close(begun)
 		result <- func() error {
 			if path == "" {
 				return f()
 			}
+
 			ns, err := os.Open(path)
 			if err != nil {
 				return fmt.Errorf("open network namespace: %w", err)

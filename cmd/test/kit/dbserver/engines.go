@@ -19,10 +19,12 @@ func StartMySQL(ctx context.Context, release string, o Options) (*Server, error)
 	if err != nil {
 		return nil, err
 	}
+
 	data := filepath.Join(o.Dir, "data")
 	if err := os.MkdirAll(o.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("make data directory: %w", err)
 	}
+
 	cmd, err := Command(ctx, "/", "", mysqld, "--no-defaults", "--initialize-insecure", "--user=root", "--datadir="+data)
 	if err != nil {
 		return nil, err
@@ -30,9 +32,11 @@ func StartMySQL(ctx context.Context, release string, o Options) (*Server, error)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("make data directory %s: %w: %s", data, err, out)
 	}
+
 	o.Root = "/"
 	args := []string{
-		"--no-defaults", "--user=root", "--datadir=" + data, "--bind-address=" + o.Address, "--port=" + strconv.Itoa(o.Port), "--loose-mysqlx=OFF",
+		"--no-defaults", "--user=root", "--datadir=" + data, "--bind-address=" + o.Address, "--port=" + strconv.Itoa(o.Port),
+		"--loose-mysqlx=OFF",
 		"--socket=" + filepath.Join(o.Dir, "sock"), "--pid-file=" + filepath.Join(o.Dir, "pid"), "--innodb-buffer-pool-size=64M",
 	}
 	return start(ctx, o, "", mysqld, append(args, o.Args...)...)
@@ -48,9 +52,11 @@ func StartMongoDB(ctx context.Context, release string, o Options) (*Server, erro
 	if err := os.MkdirAll(o.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("make data directory: %w", err)
 	}
+
 	o.Root = "/"
 	args := []string{
-		"--dbpath", o.Dir, "--bind_ip", o.Address, "--port", strconv.Itoa(o.Port), "--unixSocketPrefix", o.Dir, "--wiredTigerCacheSizeGB", "0.25",
+		"--dbpath", o.Dir, "--bind_ip", o.Address, "--port", strconv.Itoa(o.Port), "--unixSocketPrefix", o.Dir,
+		"--wiredTigerCacheSizeGB", "0.25",
 	}
 	return start(ctx, o, "", mongod, append(args, o.Args...)...)
 }
@@ -68,6 +74,7 @@ func StartTiDB(ctx context.Context, o Options) (s *Server, err error) {
 	if err := os.MkdirAll(o.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("make data directory: %w", err)
 	}
+
 	o.Root = "/"
 	args := []string{
 		"--store=unistore", "--path=" + filepath.Join(o.Dir, "data"), "--temp-dir=" + o.Dir, "--report-status=false",
@@ -85,10 +92,12 @@ func MakeMongoUser(s *Server, name, password, role string) error {
 	}
 	defer conn.Close()
 	if _, err := conn.Write(wire.Msg(0, wire.D{
-		{Name: "createUser", Value: name}, {Name: "pwd", Value: password}, {Name: "roles", Value: []wire.D{{{Name: "role", Value: role}, {Name: "db", Value: "admin"}}}}, {Name: "$db", Value: "admin"},
+		{Name: "createUser", Value: name}, {Name: "pwd", Value: password},
+		{Name: "roles", Value: []wire.D{{{Name: "role", Value: role}, {Name: "db", Value: "admin"}}}}, {Name: "$db", Value: "admin"},
 	})); err != nil {
 		return fmt.Errorf("make account: %w", err)
 	}
+
 	if _, err = io.ReadFull(conn, make([]byte, 16)); err != nil {
 		return fmt.Errorf("make account: %w", err)
 	}

@@ -42,5 +42,6 @@ func (d *Database) MariaDB(t testing.TB, statements string, connect ...string) s
 		connect = []string{"--user=" + MariaDBUser, "--password=" + MariaDBUser, "--host=127.0.0.1", fmt.Sprintf("--port=%d", d.Port)}
 	}
 	require.NotEmpty(t, statements)
-	return Run(t, "mariadb", append([]string{"--no-defaults", "--skip-ssl", "--batch", "--skip-column-names", "--execute=" + statements}, connect...)...)
+	return Run(t, "mariadb",
+		append([]string{"--no-defaults", "--skip-ssl", "--batch", "--skip-column-names", "--execute=" + statements}, connect...)...)
 }

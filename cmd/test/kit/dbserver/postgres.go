@@ -40,9 +40,11 @@ func Postgres(t testing.TB, dir string, port uint16, cgroup string, overrides ..
 	for _, name := range []string{"postgresql.conf", "pg_ident.conf"} {
 		require.NoError(t, os.WriteFile(filepath.Join(data, name), nil, 0o644))
 	}
+
 	run(t, owner, filepath.Join(hostPostgresBin, "pg_checksums"), "--enable", "--no-sync", data)
 	Certificate(t, data, owner)
-	rules := "hostssl all " + PasswordUser + " all password\nhost all " + PasswordUser + " all reject\nlocal all all trust\nhost all all all trust\n"
+	rules := "hostssl all " + PasswordUser + " all password\nhost all " + PasswordUser +
+		" all reject\nlocal all all trust\nhost all all all trust\n"
 	require.NoError(t, os.WriteFile(filepath.Join(data, "pg_hba.conf"), []byte(rules), 0o644))
 	d := &Database{Port: port, Socket: filepath.Join(data, fmt.Sprintf(".s.PGSQL.%d", port)), Cgroup: cgroup}
 	settings := []string{
@@ -54,6 +56,7 @@ func Postgres(t testing.TB, dir string, port uint16, cgroup string, overrides ..
 	for _, s := range append(settings, overrides...) {
 		args = append(args, "-c", s)
 	}
+
 	startOnHost(t, d, owner, filepath.Join(hostPostgresBin, "postgres"), args...)
 	// It listens before it has recovered.
 	require.Eventually(t, func() bool {
@@ -108,6 +111,7 @@ func dialPostgres(network, address string) (*PostgresClient, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c := &PostgresClient{conn: conn}
 	const parameters = "\x00\x03\x00\x00user\x00postgres\x00database\x00postgres\x00\x00"
 	login := append(binary.BigEndian.AppendUint32(nil, uint32(4+len(parameters))), parameters...)
@@ -170,6 +174,7 @@ func (c *PostgresClient) reply() (PostgresReply, error) {
 	if err := c.conn.SetReadDeadline(time.Now().Add(startTimeout)); err != nil {
 		return reply, err
 	}
+
 	for {
 		if _, err := io.ReadFull(c.conn, head[:]); err != nil {
 			return reply, err

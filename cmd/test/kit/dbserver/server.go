@@ -112,15 +112,18 @@ func startOnHost(t testing.TB, d *Database, as *syscall.Credential, name string,
 	t.Helper()
 	var log bytes.Buffer
 	cmd := exec.Command(name, args...)
-	cmd.Stdout, cmd.Stderr = &log, &log
+	cmd.Stdout = &log
+	cmd.Stderr = &log
 	cmd.Dir = "/"
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: as, Pdeathsig: syscall.SIGQUIT}
 	if d.Cgroup != "" {
 		group, err := os.Open(d.Cgroup)
 		require.NoError(t, err)
 		defer group.Close()
-		cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(group.Fd())
+		cmd.SysProcAttr.UseCgroupFD = true
+		cmd.SysProcAttr.CgroupFD = int(group.Fd())
 	}
+
 	require.NoError(t, Launch(cmd.Start))
 	d.PID = cmd.Process.Pid
 	ended := make(chan struct{})
@@ -146,6 +149,7 @@ func startOnHost(t testing.TB, d *Database, as *syscall.Credential, name string,
 			require.FailNow(t, "server ended", "%s %q:\n%s", name, args, log.String())
 		default:
 		}
+
 		conn, err := net.Dial("tcp4", d.Address())
 		if err == nil {
 			require.NoError(t, conn.Close())

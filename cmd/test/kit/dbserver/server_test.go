@@ -23,6 +23,7 @@ func TestClientSurvivesDiscardedThreads(t *testing.T) {
 			}
 		})
 	}
+
 	for range 50 {
 		require.Equal(t, "done\n", Run(t, "sh", "-c", "sleep 0.02; echo done"))
 	}

@@ -37,10 +37,12 @@ func Tree(release string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	tree := filepath.Join(cache, "servers", release)
 	step := "servers"
 	if release == "bookworm" {
-		tree, step = filepath.Join(cache, "rootfs"), "vm"
+		tree = filepath.Join(cache, "rootfs")
+		step = "vm"
 	}
 	if _, err := os.Stat(filepath.Join(tree, ".stamp")); err != nil {
 		return "", fmt.Errorf("find the tree of %s (cmd/test/setup.sh %s makes it): %w", release, step, err)
@@ -107,7 +109,8 @@ func startBuilt(ctx context.Context, o Options, program string, args ...string) 
 
 // own makes an empty data directory for a user of the tree.
 func own(ctx context.Context, o Options, user string) error {
-	cmd, err := Command(ctx, o.Root, "", "/bin/sh", "-c", `set -e; rm -rf "$1"; mkdir -p "$1"; chown "$2:" "$1"; chmod a+x "$(dirname "$1")"`, "sh", o.Dir, user)
+	cmd, err := Command(ctx, o.Root, "", "/bin/sh", "-c",
+		`set -e; rm -rf "$1"; mkdir -p "$1"; chown "$2:" "$1"; chmod a+x "$(dirname "$1")"`, "sh", o.Dir, user)
 	if err != nil {
 		return err
 	}

@@ -42,7 +42,8 @@ func NewVolume(t testing.TB, name string) *Volume {
 	t.Cleanup(func() { require.NoError(t, unix.Unmount(v.Mount, 0)) })
 	var st unix.Stat_t
 	require.NoError(t, unix.Stat(v.Mount, &st))
-	v.Major, v.Minor = unix.Major(st.Dev), unix.Minor(st.Dev)
+	v.Major = unix.Major(st.Dev)
+	v.Minor = unix.Minor(st.Dev)
 	return v
 }
 

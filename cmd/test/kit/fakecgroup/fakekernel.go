@@ -31,10 +31,12 @@ func Write(fd int, file, value string) error {
 	if err != nil {
 		return fmt.Errorf("find control file: %w", err)
 	}
+
 	kept, err := simulateWrite(filepath.Dir(path), file, value)
 	if err != nil {
 		return err
 	}
+
 	line := []byte(kept + "\n")
 	if _, err := unix.Pwrite(fd, line, 0); err != nil {
 		return fmt.Errorf("write control file: %w", err)
@@ -79,7 +81,8 @@ func setMemoryMax(dir, value string) (string, error) {
 			events := keys(dir, "memory.events")
 			events["oom"]++
 			events["oom_kill"]++
-			err = errors.Join(err, putKeys(dir, "memory.events", events), put(dir, "memory.stat", "anon 0\nshmem 0"), put(dir, "cgroup.procs", ""))
+			err = errors.Join(err, putKeys(dir, "memory.events", events), put(dir, "memory.stat", "anon 0\nshmem 0"),
+				put(dir, "cgroup.procs", ""))
 			used = 0
 		}
 		err = errors.Join(err, put(dir, "memory.current", strconv.FormatInt(used+(n-used)/2, 10)))
@@ -99,7 +102,8 @@ func setMemoryLimitV1(dir, file, value string) (string, error) {
 	if err != nil {
 		return "", unix.EINVAL
 	}
-	if memory, both := limitOf(dir, "memory.limit_in_bytes"), limitOf(dir, "memory.memsw.limit_in_bytes"); file == "memory.limit_in_bytes" && n > both || file != "memory.limit_in_bytes" && n < memory {
+	if memory, both := limitOf(dir, "memory.limit_in_bytes"), limitOf(dir,
+		"memory.memsw.limit_in_bytes"); file == "memory.limit_in_bytes" && n > both || file != "memory.limit_in_bytes" && n < memory {
 		return "", unix.EINVAL
 	}
 	if charged := number(dir, "memory.usage_in_bytes"); charged > n {
@@ -127,11 +131,13 @@ func setIOMax(dir, value string) string {
 			lines = append(lines, strings.TrimSpace(line))
 		}
 	}
+
 	has := map[string]string{}
 	for item := range strings.FieldsSeq(limits) {
 		key, limit, _ := strings.Cut(item, "=")
 		has[key] = limit
 	}
+
 	for _, key := range []string{"rbps", "wbps", "riops", "wiops"} {
 		device += " " + key + "=" + cmp.Or(has[key], "max")
 	}
@@ -161,6 +167,7 @@ func checkQuotaV1(dir, value string) error {
 	if parent := number(filepath.Dir(dir), "cpu.cfs_quota_us"); n > 0 && parent > 0 && n > parent {
 		return unix.EINVAL
 	}
+
 	for _, child := range children(dir) {
 		if n > 0 && number(child, "cpu.cfs_quota_us") > n {
 			return unix.EINVAL
@@ -174,10 +181,12 @@ func cpuset(dir, file, value string) error {
 	if value == "" && read(dir, "cgroup.procs") != "" {
 		return unix.ENOSPC
 	}
+
 	effective := value
 	if value == "" {
 		effective = read(filepath.Dir(dir), file+".effective")
 	}
+
 	for _, name := range []string{file + ".effective", strings.Replace(file, ".", ".effective_", 1)} {
 		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
 			return put(dir, name, effective)

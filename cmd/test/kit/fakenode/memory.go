@@ -34,17 +34,20 @@ func anonymousPages(t testing.TB, line string, node int) int64 {
 		if key != "anon" && !strings.HasPrefix(key, "N") {
 			continue
 		}
+
 		n, err := strconv.ParseInt(text, 10, 64)
 		require.NoError(t, err)
 		if key == "anon" {
 			anonymous = n
 			continue
 		}
+
 		all += n
 		if key == "N"+strconv.Itoa(node) {
 			there = n
 		}
 	}
+
 	if anonymous != all {
 		return 0
 	}

@@ -46,15 +46,25 @@ func (f *Node) AddInstance(t testing.TB, path, name string) *state.Instance {
 	t.Helper()
 	dir := filepath.Join(f.Root, "cgroup", path)
 	for file, text := range map[string]string{
-		"cgroup.procs": "4242\n", "cgroup.controllers": "cpuset cpu memory\n", "cgroup.events": "populated 1\nfrozen 0\n", "cgroup.freeze": "0\n",
-		"cpu.max": "50000 100000\n", "cpu.stat": "usage_usec 1000\nthrottled_usec 0\n",
-		"cpuset.cpus": "\n", "cpuset.mems": "\n", "cpuset.cpus.effective": "0-3\n", "cpuset.mems.effective": "0-1\n",
-		"memory.max": "1073741824\n", "memory.current": "500000000\n", "memory.events": "oom_kill 0\n",
-		"memory.stat":      "anon 419430400\nfile 1048576\nshmem 0\nkernel_stack 0\npagetables 0\nslab_unreclaimable 0\nsock 0\n",
-		"memory.numa_stat": "anon N0=209715200 N1=209715200\nfile N0=1048576 N1=0\nshmem N0=0 N1=0\n",
+		"cgroup.procs":          "4242\n",
+		"cgroup.controllers":    "cpuset cpu memory\n",
+		"cgroup.events":         "populated 1\nfrozen 0\n",
+		"cgroup.freeze":         "0\n",
+		"cpu.max":               "50000 100000\n",
+		"cpu.stat":              "usage_usec 1000\nthrottled_usec 0\n",
+		"cpuset.cpus":           "\n",
+		"cpuset.mems":           "\n",
+		"cpuset.cpus.effective": "0-3\n",
+		"cpuset.mems.effective": "0-1\n",
+		"memory.max":            "1073741824\n",
+		"memory.current":        "500000000\n",
+		"memory.events":         "oom_kill 0\n",
+		"memory.stat":           "anon 419430400\nfile 1048576\nshmem 0\nkernel_stack 0\npagetables 0\nslab_unreclaimable 0\nsock 0\n",
+		"memory.numa_stat":      "anon N0=209715200 N1=209715200\nfile N0=1048576 N1=0\nshmem N0=0 N1=0\n",
 	} {
 		Write(t, filepath.Join(dir, file), text)
 	}
+
 	fi, err := os.Stat(dir)
 	require.NoError(t, err)
 	f.Result.Instances = append(f.Result.Instances, state.Instance{
@@ -78,13 +88,16 @@ func NewNode(t testing.TB) *Node {
 		Write(t, filepath.Join(f.Root, "cgroup", dir, "cpuset.cpus.effective"), "0-3\n")
 		Write(t, filepath.Join(f.Root, "cgroup", dir, "cpuset.mems.effective"), "0-1\n")
 	}
+
 	Write(t, filepath.Join(f.Root, "proc/sys/kernel/random/boot_id"), "boot-1\n")
 	for n, cpus := range map[string]string{"0": "0-1", "1": "2-3"} {
 		node := filepath.Join(f.Root, "sys/devices/system/node/node"+n)
 		Write(t, filepath.Join(node, "cpulist"), cpus+"\n")
 		Write(t, filepath.Join(node, "distance"), map[string]string{"0": "10 21\n", "1": "21 10\n"}[n])
-		Write(t, filepath.Join(node, "meminfo"), strings.ReplaceAll("Node N MemTotal: 4194304 kB\nNode N MemFree: 4000000 kB\nNode N FilePages: 1000 kB\nNode N Active(file): 500 kB\nNode N Inactive(file): 500 kB\n", "Node N", "Node "+n))
+		Write(t, filepath.Join(node, "meminfo"),
+			strings.ReplaceAll("Node N MemTotal: 4194304 kB\nNode N MemFree: 4000000 kB\nNode N FilePages: 1000 kB\nNode N Active(file): 500 kB\nNode N Inactive(file): 500 kB\n", "Node N", "Node "+n))
 	}
+
 	Write(t, filepath.Join(f.Root, "sys/devices/system/node/online"), "0-1\n")
 	Write(t, filepath.Join(f.Root, "sys/devices/system/cpu/online"), "0-3\n")
 	for _, c := range []string{"0", "1", "2", "3"} {
@@ -143,16 +156,19 @@ func FourNodes(t *testing.T, wants string) (*Node, *state.Instance) {
 		Write(t, filepath.Join(dir, "distance"), distances+"\n")
 		f.SetFree(t, n, 4000)
 	}
+
 	Write(t, filepath.Join(f.Root, "sys/devices/system/node/online"), "0-3\n")
 	Write(t, filepath.Join(f.Root, "sys/devices/system/cpu/online"), "0-7\n")
 	for _, dir := range []string{"", "db"} {
 		Write(t, filepath.Join(f.Root, "cgroup", dir, "cpuset.cpus.effective"), "0-7\n")
 		Write(t, filepath.Join(f.Root, "cgroup", dir, "cpuset.mems.effective"), "0-3\n")
 	}
+
 	in := f.AddInstance(t, "/db/orders", "orders")
 	if wants != "" {
 		in.Declared = &state.Declared{Namespace: "db", Pod: "orders", PodUID: "u1", Policy: "db/postgres", NUMA: wants}
 	}
+
 	f.SetCPULimit(t, 4)
 	f.SetCpuset(t, "0-7", "0-3")
 	return f, in
@@ -231,13 +247,22 @@ func (f *Node) UseCgroupV1(t *testing.T, in *state.Instance) {
 	const none = "9223372036854771712\n"
 	paths := map[string]string{}
 	for controller, files := range map[string]map[string]string{
-		"cpu":     {"cpu.cfs_quota_us": "100000\n", "cpu.cfs_period_us": "100000\n", "cpu.stat": "nr_periods 0\nnr_throttled 0\nthrottled_time 0\n"},
+		"cpu": {
+			"cpu.cfs_quota_us":  "100000\n",
+			"cpu.cfs_period_us": "100000\n",
+			"cpu.stat":          "nr_periods 0\nnr_throttled 0\nthrottled_time 0\n",
+		},
 		"cpuacct": {"cpuacct.usage": "5000\n", "cpuacct.usage_percpu": "5000\n", "cpuacct.stat": "user 4\nsystem 1\n"},
 		"cpuset":  {"cpuset.memory_migrate": "0\n"},
 		"memory": {
-			"memory.limit_in_bytes": "1073741824\n", "memory.usage_in_bytes": "500000000\n", "memory.max_usage_in_bytes": "500000000\n", "memory.failcnt": "0\n",
-			"memory.memsw.limit_in_bytes": none, "memory.oom_control": "oom_kill_disable 0\nunder_oom 0\noom_kill 0\n",
-			"memory.stat": "rss 1\ntotal_rss 419430400\ntotal_shmem 0\n", "memory.numa_stat": "total=102400 N0=102400\nhierarchical_total=102400 N0=102400\n",
+			"memory.limit_in_bytes":       "1073741824\n",
+			"memory.usage_in_bytes":       "500000000\n",
+			"memory.max_usage_in_bytes":   "500000000\n",
+			"memory.failcnt":              "0\n",
+			"memory.memsw.limit_in_bytes": none,
+			"memory.oom_control":          "oom_kill_disable 0\nunder_oom 0\noom_kill 0\n",
+			"memory.stat":                 "rss 1\ntotal_rss 419430400\ntotal_shmem 0\n",
+			"memory.numa_stat":            "total=102400 N0=102400\nhierarchical_total=102400 N0=102400\n",
 		},
 	} {
 		paths[controller] = in.Cgroup.Path
@@ -248,6 +273,7 @@ func (f *Node) UseCgroupV1(t *testing.T, in *state.Instance) {
 			Write(t, filepath.Join(root, controller, dir, "cgroup.procs"), "")
 		}
 	}
+
 	fi, err := os.Stat(filepath.Join(root, "memory/db/orders"))
 	require.NoError(t, err)
 	in.Source = "kubernetes"
@@ -274,7 +300,9 @@ func (f *Node) Host(t testing.TB, stateDir string, clock func() time.Duration) *
 
 // Capabilities returns the capabilities of a fake node.
 func Capabilities() (all []state.Capability) {
-	for _, name := range []string{"pin", "resize", "freeze", "io-error", "net-delay", "net-loss", "thread-limit", "disk-throttle", "process-kill", "load"} {
+	for _, name := range []string{
+		"pin", "resize", "freeze", "io-error", "net-delay", "net-loss", "thread-limit", "disk-throttle", "process-kill", "load",
+	} {
 		all = append(all, state.Capability{Name: name, OK: true})
 	}
 	return all

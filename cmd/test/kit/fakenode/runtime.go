@@ -44,17 +44,21 @@ func (r *Runtime) write(told *criapi.LinuxContainerResources) error {
 	if r.Dir == "" {
 		return nil
 	}
+
 	l := &r.Knows
 	l.CPUQuotaMicros = cmp.Or(told.GetCpuQuota(), l.CPUQuotaMicros)
 	l.MemoryBytes = cmp.Or(told.GetMemoryLimitInBytes(), l.MemoryBytes)
-	quota, memory := strconv.FormatInt(l.CPUQuotaMicros, 10), strconv.FormatInt(l.MemoryBytes, 10)
+	quota := strconv.FormatInt(l.CPUQuotaMicros, 10)
+	memory := strconv.FormatInt(l.MemoryBytes, 10)
 	if l.CPUQuotaMicros == -1 {
 		quota = "max"
 	}
 	if l.MemoryBytes == math.MaxInt64 {
 		memory = "max"
 	}
-	return errors.Join(os.WriteFile(filepath.Join(r.Dir, "cpu.max"), []byte(quota+" 100000"), 0o600), os.WriteFile(filepath.Join(r.Dir, "memory.max"), []byte(memory), 0o600))
+
+	return errors.Join(os.WriteFile(filepath.Join(r.Dir, "cpu.max"), []byte(quota+" 100000"), 0o600),
+		os.WriteFile(filepath.Join(r.Dir, "memory.max"), []byte(memory), 0o600))
 }
 
 // Resize has a kubelet change the memory limit of the instance's container, and returns the CPUs
@@ -83,8 +87,11 @@ func (criServer) Version(context.Context, *criapi.VersionRequest) (*criapi.Versi
 }
 
 // UpdateContainerResources first sends the update to the plug-in, as real runtimes do, while the agent holds its locks.
-func (s criServer) UpdateContainerResources(ctx context.Context, req *criapi.UpdateContainerResourcesRequest) (*criapi.UpdateContainerResourcesResponse, error) {
-	r, update := s.r, req.GetLinux()
+func (s criServer) UpdateContainerResources(
+	ctx context.Context, req *criapi.UpdateContainerResourcesRequest,
+) (*criapi.UpdateContainerResourcesResponse, error) {
+	r := s.r
+	update := req.GetLinux()
 	_, err := r.UpdateContainer(ctx, &api.UpdateContainerRequest{
 		Pod: &api.PodSandbox{Uid: "u1"}, Container: &api.Container{Id: req.GetContainerId(), Name: "db"},
 		LinuxResources: &api.LinuxResources{Cpu: &api.LinuxCPU{Cpus: update.GetCpusetCpus(), Mems: update.GetCpusetMems()}},
@@ -94,6 +101,7 @@ func (s criServer) UpdateContainerResources(ctx context.Context, req *criapi.Upd
 	if err := errors.Join(err, r.Refuses); err != nil {
 		return nil, err
 	}
+
 	r.Told = append(r.Told, strings.TrimSpace(update.GetCpusetCpus()+" "+update.GetCpusetMems()))
 	r.Memory = append(r.Memory, update.GetMemoryLimitInBytes())
 	return &criapi.UpdateContainerResourcesResponse{}, r.write(update)
@@ -113,7 +121,8 @@ func (f *Node) StartRuntime(t *testing.T, client *cri.Runtime) *Runtime {
 	}, func(_ context.Context, all []*api.ContainerUpdate) ([]*api.ContainerUpdate, error) {
 		t.Errorf("the agent called UpdateContainers, which can deadlock the runtime: %v", all)
 		return nil, nil
-	}, adaptation.WithSocketPath(filepath.Join(root, "run/nri/nri.sock")), adaptation.WithPluginPath(t.TempDir()), adaptation.WithPluginConfigPath(t.TempDir()))
+	}, adaptation.WithSocketPath(filepath.Join(root, "run/nri/nri.sock")), adaptation.WithPluginPath(t.TempDir()),
+		adaptation.WithPluginConfigPath(t.TempDir()))
 	require.NoError(t, err)
 	adaptation.SetPluginRequestTimeout(time.Minute) // the machine may be slow
 	require.NoError(t, r.Start())

@@ -76,6 +76,7 @@ func CreateCgroup(dir string) error {
 			return fmt.Errorf("create cgroup: %w", err)
 		}
 	}
+
 	for _, d := range hierarchies(dir) {
 		if err := os.MkdirAll(d, 0o755); err != nil {
 			return fmt.Errorf("create cgroup: %w", err)
@@ -106,6 +107,7 @@ func StartInCgroup(dir string, cmd *exec.Cmd) error {
 		}
 		return errors.Join(err, moveThread(memoryRoot+"/"))
 	}
+
 	file, err := os.Open(dir)
 	if err != nil {
 		return fmt.Errorf("open cgroup: %w", err)
@@ -114,7 +116,9 @@ func StartInCgroup(dir string, cmd *exec.Cmd) error {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
-	cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(file.Fd())
+
+	cmd.SysProcAttr.UseCgroupFD = true
+	cmd.SysProcAttr.CgroupFD = int(file.Fd())
 	return cmd.Start()
 }
 

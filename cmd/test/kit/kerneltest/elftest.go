@@ -52,10 +52,13 @@ func (l *Library) File(modify func(*Library)) *bytes.Reader {
 		*part.offset = at
 		at += uint64(part.size)
 	}
-	l.Sections[1].Size, l.Sections[2].Size = uint64(binary.Size(l.Symbols)), uint64(len(l.Names))
+
+	l.Sections[1].Size = uint64(binary.Size(l.Symbols))
+	l.Sections[2].Size = uint64(len(l.Names))
 	if modify != nil {
 		modify(l)
 	}
+
 	var b bytes.Buffer
 	for _, part := range []any{l.Head, l.Segments, l.Sections, l.Symbols, []byte(l.Names)} {
 		_ = binary.Write(&b, binary.LittleEndian, part) // all parts have fixed sizes

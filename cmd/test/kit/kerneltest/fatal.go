@@ -46,7 +46,12 @@ func NewFatalCalls() (*FatalCalls, error) {
 		return nil, fmt.Errorf("make map: %w", err)
 	}
 
-	c.program, err = ebpf.NewProgram(&ebpf.ProgramSpec{Name: "fatal", Type: ebpf.RawTracepoint, License: "GPL", Instructions: c.instructions()})
+	c.program, err = ebpf.NewProgram(&ebpf.ProgramSpec{
+		Name:         "fatal",
+		Type:         ebpf.RawTracepoint,
+		License:      "GPL",
+		Instructions: c.instructions(),
+	})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("load program: %w", err), c.Close())
 	}
@@ -62,7 +67,12 @@ func NewFatalCalls() (*FatalCalls, error) {
 // instructions count the calls of the process that the map names, and kill it at the last one.
 // Of two calls on two processors one may not be counted.
 func (c *FatalCalls) instructions() asm.Instructions {
-	const pid, first, made, last = 0, 8, 16, 24
+	const (
+		pid   = 0
+		first = 8
+		made  = 16
+		last  = 24
+	)
 	return asm.Instructions{
 		asm.LoadMem(asm.R7, asm.R1, 8, asm.DWord), // the second argument of sys_enter: which call it is
 		asm.FnGetCurrentPidTgid.Call(),

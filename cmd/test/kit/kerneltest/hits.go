@@ -63,7 +63,8 @@ func OpenHitCounter(of HitsOf) (*HitCounter, error) {
 func (c *HitCounter) Now() (sum uint64, err error) {
 	for _, m := range c.maps {
 		n, merr := c.read(m)
-		sum, err = sum+n, errors.Join(err, merr)
+		sum = sum + n
+		err = errors.Join(err, merr)
 	}
 	return sum, err
 }
@@ -79,6 +80,7 @@ func (c *HitCounter) read(m *ebpf.Map) (sum uint64, err error) {
 		}
 		return sum, nil
 	}
+
 	var key [16]byte
 	var rule [40]byte // the deadline, then the hits
 	rules := m.Iterate()

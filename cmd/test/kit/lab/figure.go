@@ -63,7 +63,8 @@ func (s *Figures) MedianAtMost(name string, values []float64, unit string, goal 
 // were measured.
 func (s *Figures) Noted(name string, unit string, values ...float64) Figure {
 	f := median(name, values, unit)
-	f.Goal, f.OK = "measured", f.N > 0
+	f.Goal = "measured"
+	f.OK = f.N > 0
 	return s.record(f)
 }
 
@@ -72,13 +73,15 @@ func median(name string, values []float64, unit string) Figure {
 	f := Figure{Name: name, Value: math.NaN(), Unit: unit, N: len(values)}
 	if f.N > 0 {
 		sorted := slices.Sorted(slices.Values(values))
-		f.Value, f.Spread = sorted[f.N/2], sorted[f.N*3/4]-sorted[f.N/4]
+		f.Value = sorted[f.N/2]
+		f.Spread = sorted[f.N*3/4] - sorted[f.N/4]
 	}
 	return f
 }
 
 func (s *Figures) addMedian(f Figure, op string, goal float64, meets func(float64) bool) Figure {
-	f.Goal, f.OK = op+" "+number(goal), meets(f.Value) && f.N >= fewest
+	f.Goal = op + " " + number(goal)
+	f.OK = meets(f.Value) && f.N >= fewest
 	if f.N < fewest {
 		f.Goal += fmt.Sprintf(", of at least %d", fewest)
 	}
@@ -120,9 +123,11 @@ func (s *Figures) Print(w io.Writer) error {
 		}
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", f.Name, measured, f.Goal, result)
 	}
+
 	if err := t.Flush(); err != nil {
 		return err
 	}
+
 	fmt.Fprintln(w)
 	return s.PrintJSON(w)
 }

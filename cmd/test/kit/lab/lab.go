@@ -30,11 +30,13 @@ func Run(ctx context.Context, name string, measure func(ctx context.Context, dir
 		}
 		return status
 	}
+
 	var figures Figures
 	err := unix.Mount("", "/", "", unix.MS_PRIVATE|unix.MS_REC, "")
 	if err == nil {
 		err = measure(ctx, dir, &figures)
 	}
+
 	fmt.Println()
 	if err := errors.Join(err, figures.Print(os.Stdout)); err != nil {
 		fmt.Fprintf(os.Stderr, "%s: %v\n", name, err)
@@ -50,6 +52,7 @@ func enter(ctx context.Context) (status int, err error) {
 	if os.Geteuid() != 0 {
 		return 1, errors.New("run as root: BPF programs are loaded, and the databases' tree is mounted")
 	}
+
 	dir, err := os.MkdirTemp("", "mooring-lab")
 	if err != nil {
 		return 1, fmt.Errorf("make folder: %w", err)
@@ -57,7 +60,8 @@ func enter(ctx context.Context) (status int, err error) {
 	defer os.RemoveAll(dir)
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", os.Args[1:]...)
 	cmd.Env = append(os.Environ(), inside+"="+dir)
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: unix.CLONE_NEWNS, Pdeathsig: syscall.SIGTERM}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	err = cmd.Run()
@@ -65,6 +69,7 @@ func enter(ctx context.Context) (status int, err error) {
 	if errors.As(err, &x) {
 		return max(1, x.ExitCode()), nil // it has said why
 	}
+
 	if err != nil {
 		return 1, fmt.Errorf("enter a mount namespace: %w", err)
 	}
@@ -78,7 +83,9 @@ func Tree(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	root, work := filepath.Join(dir, "root"), filepath.Join(dir, "work")
+
+	root := filepath.Join(dir, "root")
+	work := filepath.Join(dir, "work")
 	for _, m := range []struct{ source, target, kind, data string }{
 		{"tmpfs", work, "tmpfs", "size=4g"},
 		{"overlay", root, "overlay", fmt.Sprintf("lowerdir=%s,upperdir=%s/u,workdir=%s/w", lower, work, work)},
@@ -95,6 +102,7 @@ func Tree(dir string) (string, error) {
 		if err := unix.Mount(m.source, m.target, m.kind, flags, m.data); err != nil {
 			return "", fmt.Errorf("mount %s: %w", m.target, err)
 		}
+
 		if m.target == work {
 			if err := errors.Join(os.Mkdir(work+"/u", 0o755), os.Mkdir(work+"/w", 0o755)); err != nil {
 				return "", fmt.Errorf("make overlay directories: %w", err)

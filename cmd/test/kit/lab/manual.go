@@ -11,12 +11,14 @@ import (
 func ShellBlocks(page string) ([]string, error) {
 	var blocks []string
 	var block strings.Builder
-	inside, language := false, ""
+	inside := false
+	language := ""
 	for line := range strings.Lines(page) {
 		info, fence := strings.CutPrefix(strings.TrimSpace(line), "```")
 		switch {
 		case fence && !inside:
-			inside, language = true, info
+			inside = true
+			language = info
 			block.Reset()
 		case fence:
 			inside = false
@@ -27,6 +29,7 @@ func ShellBlocks(page string) ([]string, error) {
 			block.WriteString(line)
 		}
 	}
+
 	switch {
 	case inside:
 		return nil, errors.New("a code block is not closed")

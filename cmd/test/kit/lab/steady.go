@@ -48,6 +48,7 @@ func StartSteadyClient(ctx context.Context, address string, w Workload) (*Steady
 			c.Stop()
 			return nil, fmt.Errorf("start the workload: %w", err)
 		}
+
 		c.workers.Go(func() {
 			defer conn.Close(context.WithoutCancel(ctx))
 			_, err := conn.Prepare(ctx, "work", w.SQL, nil)
@@ -59,6 +60,7 @@ func StartSteadyClient(ctx context.Context, address string, w Workload) (*Steady
 				c.samples = append(c.samples, sample{time.Now(), time.Since(started)})
 				c.mu.Unlock()
 			}
+
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.err = err
@@ -80,6 +82,7 @@ func (c *SteadyClient) Median(since time.Time) (float64, error) {
 	if len(all) == 0 {
 		return 0, errors.Join(errors.New("no statement has finished"), c.err)
 	}
+
 	slices.Sort(all)
 	return all[len(all)/2].Seconds() * 1e3, c.err
 }

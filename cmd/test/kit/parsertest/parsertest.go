@@ -15,9 +15,12 @@ import (
 )
 
 const (
-	shortInputs, shortTokens = 5000, 16
+	shortInputs = 5000
+	shortTokens = 16
 	// A long input repeats a few tokens, which is what makes quadratic work visible.
-	longInputs, longBytes, repeatedTokens = 150, 16 << 10, 7
+	longInputs     = 150
+	longBytes      = 16 << 10
+	repeatedTokens = 7
 	// fixedBytes is what a parser may allocate for any input.
 	fixedBytes = 256 << 10
 	// hangsAfter is far above the time of any input on a slow machine.

@@ -33,7 +33,8 @@ func NewAgent(program, dir string, args ...string) (*Agent, error) {
 // Launch starts the agent with flags that Args can override. It does not wait until the agent is ready.
 func (a *Agent) Launch(flags ...string) (err error) {
 	cmd := exec.Command(a.Program, "--state-dir", a.StateDir, "--socket", a.Socket, "--metrics", a.MetricsAddress)
-	cmd.Args, cmd.SysProcAttr = slices.Concat(cmd.Args, flags, a.Args), new(a.Attributes)
+	cmd.Args = slices.Concat(cmd.Args, flags, a.Args)
+	cmd.SysProcAttr = new(a.Attributes)
 	cmd.Args[0] = "mooring-agent" // a test binary acts as the agent under this name
 	a.Process, err = start("agent", a.LogFile, a.Cgroup, cmd, nil)
 	return err

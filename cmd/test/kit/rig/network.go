@@ -49,6 +49,7 @@ func get(ctx context.Context, url string, header http.Header) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	request.Header = header
 	response, err := direct.Do(request)
 	if err != nil {

@@ -6,7 +6,10 @@ import (
 	"time"
 )
 
-const pollInterval, attemptTimeout = 100 * time.Millisecond, 30 * time.Second
+const (
+	pollInterval   = 100 * time.Millisecond
+	attemptTimeout = 30 * time.Second
+)
 
 // Poll calls check until it succeeds. After the timeout, it returns the last error.
 func Poll(ctx context.Context, timeout time.Duration, what string, check func(context.Context) error) error {

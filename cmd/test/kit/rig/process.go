@@ -36,7 +36,9 @@ func launch(cmd *exec.Cmd, cgroup string) error {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
-	cmd.SysProcAttr.Pdeathsig, cmd.SysProcAttr.Setpgid = syscall.SIGKILL, true
+
+	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
+	cmd.SysProcAttr.Setpgid = true
 	result := make(chan error, 1)
 	launcher() <- func() {
 		if cgroup == "" {
@@ -51,7 +53,8 @@ func launch(cmd *exec.Cmd, cgroup string) error {
 // Run runs cmd and returns its combined output. An error also contains the output.
 func Run(cmd *exec.Cmd) (string, error) {
 	var out strings.Builder
-	cmd.Stdout, cmd.Stderr = &out, &out
+	cmd.Stdout = &out
+	cmd.Stderr = &out
 	err := launch(cmd, "")
 	if err == nil {
 		err = cmd.Wait()
@@ -84,10 +87,12 @@ func start(name, log, cgroup string, cmd *exec.Cmd, onExit func(error)) (*Proces
 		return nil, fmt.Errorf("open log of %s: %w", name, err)
 	}
 	defer f.Close()
-	cmd.Stdout, cmd.Stderr = f, f
+	cmd.Stdout = f
+	cmd.Stderr = f
 	if err := launch(cmd, cgroup); err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}
+
 	p := &Process{Name: name, Log: log, cmd: cmd, done: make(chan struct{})}
 	go func() {
 		p.err = cmd.Wait()
@@ -192,12 +197,15 @@ func (p *Process) frozen(context.Context) error {
 // Memory returns the resident bytes of the process and its descendants.
 func (p *Process) Memory() int64 {
 	all, _ := procfs.AllProcs() // an unreadable process counts as 0
-	resident, children := map[int]int64{}, map[int][]int{}
+	resident := map[int]int64{}
+	children := map[int][]int{}
 	for _, process := range all {
 		if stat, err := process.Stat(); err == nil {
-			resident[stat.PID], children[stat.PPID] = int64(stat.ResidentMemory()), append(children[stat.PPID], stat.PID)
+			resident[stat.PID] = int64(stat.ResidentMemory())
+			children[stat.PPID] = append(children[stat.PPID], stat.PID)
 		}
 	}
+
 	var sum int64
 	for queue := []int{p.PID()}; len(queue) > 0; queue = append(queue[1:], children[queue[0]]...) {
 		sum += resident[queue[0]]

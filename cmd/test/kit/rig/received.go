@@ -14,10 +14,12 @@ func Received(pid int) (datagrams, bytes float64, err error) {
 	if err != nil {
 		return 0, 0, fmt.Errorf("find process %d: %w", pid, err)
 	}
+
 	snmp, err := p.Snmp()
 	if err != nil {
 		return 0, 0, fmt.Errorf("read UDP counters of process %d: %w", pid, err)
 	}
+
 	netstat, err := p.Netstat()
 	if err != nil {
 		return 0, 0, fmt.Errorf("read IP counters of process %d: %w", pid, err)

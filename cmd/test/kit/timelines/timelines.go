@@ -83,7 +83,8 @@ func (s Server) Timeline(from, to, now time.Time) *agentpb.Timeline {
 		}
 
 		if load.Change != "" {
-			t.Changes = append(t.Changes, &agentpb.RecordedChange{Time: timestamppb.New(start), Kind: string(load.Change), Detail: "a change"})
+			t.Changes = append(t.Changes,
+				&agentpb.RecordedChange{Time: timestamppb.New(start), Kind: string(load.Change), Detail: "a change"})
 		}
 		t.Steps = append(t.Steps, s.step(t, load, start, length))
 	}

@@ -74,11 +74,13 @@ func (v *verifier) call(s *state, helper asm.BuiltinFunc) error {
 	if !ok {
 		return fmt.Errorf("%v is not in the list of helpers that Linux 4.19 offers to %v programs", helper, v.kind)
 	}
+
 	for i := range arguments {
 		if err := s.pass(arguments, i); err != nil {
 			return fmt.Errorf("argument %d: %w", i+1, err)
 		}
 	}
+
 	result := plain(anyNumber)
 	switch helper {
 	case asm.FnMapLookupElem:
@@ -89,9 +91,11 @@ func (v *verifier) call(s *state, helper asm.BuiltinFunc) error {
 	case asm.FnTailCall:
 		result = value{}
 	}
+
 	for r := asm.R1; r <= asm.R5; r++ {
 		s.set(r, value{})
 	}
+
 	s.set(asm.R0, result)
 	return nil
 }
@@ -103,6 +107,7 @@ func (s *state) pass(arguments []argument, i int) error {
 	if err != nil {
 		return err
 	}
+
 	switch kind := arguments[i]; kind {
 	case argContext, argMap:
 		if kind == argContext && v.kind != contextPointer || kind == argMap && v.kind != mapPointer {
@@ -129,6 +134,7 @@ func (s *state) passMemory(p value, size int64, overwritten bool) error {
 	if err := p.reaches(0, size); err != nil || p.kind != stackPointer {
 		return err
 	}
+
 	for at := p.offset; at < p.offset+size; at++ {
 		var err error
 		if overwritten {

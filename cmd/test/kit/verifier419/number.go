@@ -34,19 +34,24 @@ func (n number) includes(o number) bool {
 // narrowed lets the bits and the two ranges restrict each other.
 func (n number) narrowed() number {
 	const sign = 1 << 63
-	n.low, n.high = max(n.low, n.ones), min(n.high, n.ones|n.open)
+	n.low = max(n.low, n.ones)
+	n.high = min(n.high, n.ones|n.open)
 	n.signedLow = max(n.signedLow, int64(n.ones|n.open&sign))
 	n.signedHigh = min(n.signedHigh, int64(n.ones|n.open&^sign))
 	if n.signedLow >= 0 || n.signedHigh < 0 {
-		n.low, n.high = max(n.low, uint64(n.signedLow)), min(n.high, uint64(n.signedHigh))
+		n.low = max(n.low, uint64(n.signedLow))
+		n.high = min(n.high, uint64(n.signedHigh))
 	} else if n.high < sign {
 		n.high = min(n.high, uint64(n.signedHigh))
 	} else if n.low >= sign {
 		n.low = max(n.low, uint64(n.signedLow))
 	}
+
 	if n.low&sign == n.high&sign {
-		n.signedLow, n.signedHigh = int64(n.low), int64(n.high)
+		n.signedLow = int64(n.low)
+		n.signedHigh = int64(n.high)
 	}
+
 	varying := uint64(1)<<bits.Len64(n.low^n.high) - 1
 	n.open &= varying
 	n.ones = (n.ones | n.low&^varying) &^ n.open
@@ -58,7 +63,8 @@ func (n number) truncated(size int) number {
 	mask := uint64(1)<<(8*size) - 1
 	t := withBits(n.ones&mask, n.open&mask)
 	if n.low&^mask == n.high&^mask {
-		t.low, t.high = n.low&mask, n.high&mask
+		t.low = n.low & mask
+		t.high = n.high & mask
 	}
 	return t.narrowed()
 }
@@ -90,11 +96,15 @@ func sum(a, b number) number {
 	least := a.ones + b.ones
 	n := withBits(least, a.open|b.open|(least^(least+a.open+b.open)))
 	if a.high+b.high >= a.high {
-		n.low, n.high = a.low+b.low, a.high+b.high
+		n.low = a.low + b.low
+		n.high = a.high + b.high
 	}
-	low, high := a.signedLow+b.signedLow, a.signedHigh+b.signedHigh
+
+	low := a.signedLow + b.signedLow
+	high := a.signedHigh + b.signedHigh
 	if (low < a.signedLow) == (b.signedLow < 0) && (high < a.signedHigh) == (b.signedHigh < 0) {
-		n.signedLow, n.signedHigh = low, high
+		n.signedLow = low
+		n.signedHigh = high
 	}
 	return n.narrowed()
 }
@@ -103,11 +113,15 @@ func difference(a, b number) number {
 	middle := a.ones - b.ones
 	n := withBits(middle, a.open|b.open|((middle+a.open)^(middle-b.open)))
 	if a.low >= b.high {
-		n.low, n.high = a.low-b.high, a.high-b.low
+		n.low = a.low - b.high
+		n.high = a.high - b.low
 	}
-	low, high := a.signedLow-b.signedHigh, a.signedHigh-b.signedLow
+
+	low := a.signedLow - b.signedHigh
+	high := a.signedHigh - b.signedLow
 	if (low > a.signedLow) == (b.signedHigh < 0) && (high > a.signedHigh) == (b.signedLow < 0) {
-		n.signedLow, n.signedHigh = low, high
+		n.signedLow = low
+		n.signedHigh = high
 	}
 	return n.narrowed()
 }
@@ -119,7 +133,8 @@ func product(a number, factor uint64) number {
 	}
 	n = withBits(n.ones, n.open)
 	if a.high <= math.MaxUint32 && factor <= math.MaxUint32 {
-		n.low, n.high = a.low*factor, a.high*factor
+		n.low = a.low * factor
+		n.high = a.high * factor
 	}
 	return n.narrowed()
 }
@@ -131,14 +146,17 @@ func shifted(op asm.ALUOp, a number, by uint64) number {
 	case op == asm.LSh:
 		n = withBits(a.ones<<by, a.open<<by)
 		if a.high <= 1<<(63-by) {
-			n.low, n.high = a.low<<by, a.high<<by
+			n.low = a.low << by
+			n.high = a.high << by
 		}
 	case op == asm.RSh:
 		n = withBits(a.ones>>by, a.open>>by)
-		n.low, n.high = a.low>>by, a.high>>by
+		n.low = a.low >> by
+		n.high = a.high >> by
 	case op == asm.ArSh:
 		n = withBits(uint64(int64(a.ones)>>by), uint64(int64(a.open)>>by))
-		n.signedLow, n.signedHigh = a.signedLow>>by, a.signedHigh>>by
+		n.signedLow = a.signedLow >> by
+		n.signedHigh = a.signedHigh >> by
 	}
 	return n.narrowed()
 }
@@ -153,7 +171,8 @@ var (
 func pairs(ops ...asm.JumpOp) map[asm.JumpOp]asm.JumpOp {
 	m := map[asm.JumpOp]asm.JumpOp{}
 	for i := 0; i < len(ops); i += 2 {
-		m[ops[i]], m[ops[i+1]] = ops[i+1], ops[i]
+		m[ops[i]] = ops[i+1]
+		m[ops[i+1]] = ops[i]
 	}
 	return m
 }

@@ -109,6 +109,7 @@ func (s *state) covers(o *state) bool {
 	if len(s.stack) > len(o.stack) {
 		return false
 	}
+
 	for i := range s.stack {
 		if s.needed[firstSlot+i] && !s.stack[i].covers(&o.stack[i]) {
 			return false
@@ -134,7 +135,10 @@ func (s *state) register(r asm.Register) (value, error) {
 	return s.registers[r], nil
 }
 
-func (s *state) set(r asm.Register, v value) { s.registers[r], s.written[r] = v, true }
+func (s *state) set(r asm.Register, v value) {
+	s.registers[r] = v
+	s.written[r] = true
+}
 
 // resolve gives all copies of a lookup's result their meaning after a comparison with 0.
 func (s *state) resolve(result value, isNull bool) {
@@ -142,13 +146,16 @@ func (s *state) resolve(result value, isNull bool) {
 	if isNull {
 		known = plain(exactly(0))
 	} else if result.of.InnerMap != nil {
-		known.kind, known.of = mapPointer, result.of.InnerMap
+		known.kind = mapPointer
+		known.of = result.of.InnerMap
 	}
+
 	for r := range s.registers {
 		if s.registers[r] == result {
 			s.registers[r] = known
 		}
 	}
+
 	for i, slot := range s.stack {
 		if slot.pointer != nil && *slot.pointer == result {
 			s.stack[i].pointer = &known
@@ -164,20 +171,24 @@ func (s *state) store(offset int64, size int, v value) error {
 	for len(s.stack) <= i {
 		s.stack = append(s.stack, slot{})
 	}
+
 	content := uint8(byteAny)
 	s.stack[i].pointer = nil
 	if v.kind != plainNumber {
 		if size != slotSize {
 			return errors.New("stores a part of a pointer")
 		}
-		content, s.stack[i].pointer = bytePointer, new(v)
+		content = bytePointer
+		s.stack[i].pointer = new(v)
 	} else if v.always(asm.JEq, 0) {
 		content = byteZero
 	}
+
 	for at := range int64(size) {
 		_, b := locate(offset + at)
 		s.stack[i].bytes[b] = content
 	}
+
 	s.written[firstSlot+i] = size == slotSize
 	return nil
 }
@@ -189,6 +200,7 @@ func (s *state) fetch(offset int64, size int) (value, error) {
 		if i >= len(s.stack) || s.stack[i].bytes[b] == byteUnset {
 			return value{}, fmt.Errorf("reads the stack at %d, which is not initialized", offset+at)
 		}
+
 		s.use(firstSlot + i)
 		switch content := s.stack[i].bytes[b]; {
 		case content == bytePointer && (size != slotSize || s.stack[i].pointer == nil):

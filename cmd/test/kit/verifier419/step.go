@@ -40,7 +40,10 @@ func (v *verifier) step(s *state, ins *asm.Instruction) error {
 
 // loadsPacket reports whether a load reads data or data_end of struct __sk_buff.
 func (v *verifier) loadsPacket(s *state, ins *asm.Instruction) bool {
-	const data, dataEnd = 76, 80
+	const (
+		data    = 76
+		dataEnd = 80
+	)
 	return v.kind == ebpf.SchedCLS && s.registers[ins.Src].kind == contextPointer &&
 		(ins.Offset == data || ins.Offset == dataEnd)
 }
@@ -53,12 +56,14 @@ func (s *state) operand(ins *asm.Instruction) (value, error) {
 }
 
 func (s *state) runArithmetic(ins *asm.Instruction) error {
-	op, wide := ins.OpCode.ALUOp(), ins.OpCode.Class() == asm.ALU64Class
+	op := ins.OpCode.ALUOp()
+	wide := ins.OpCode.Class() == asm.ALU64Class
 	a := plain(anyNumber)
 	b, err := s.operand(ins)
 	if err == nil && op != asm.Mov {
 		a, err = s.register(ins.Dst)
 	}
+
 	switch {
 	case err != nil:
 		return err
@@ -81,6 +86,7 @@ func (s *state) runArithmetic(ins *asm.Instruction) error {
 	default:
 		a, err = move(op, a, b)
 	}
+
 	s.set(ins.Dst, a)
 	return err
 }
@@ -146,7 +152,8 @@ func (s *state) address(r asm.Register, ins *asm.Instruction) (value, error) {
 }
 
 func (s *state) runLoad(ins *asm.Instruction) error {
-	size, loaded := ins.OpCode.Size().Sizeof(), plain(anyNumber)
+	size := ins.OpCode.Size().Sizeof()
+	loaded := plain(anyNumber)
 	p, err := s.address(ins.Src, ins)
 	if err == nil && p.kind == stackPointer {
 		loaded, err = s.fetch(p.offset+int64(ins.Offset), size)
@@ -177,7 +184,9 @@ func (v *verifier) branch(s *state, ins *asm.Instruction, next, target int) erro
 	if err := errors.Join(errA, errB); err != nil {
 		return err
 	}
-	op, immediate := ins.OpCode.JumpOp(), ins.OpCode.Source() == asm.ImmSource
+
+	op := ins.OpCode.JumpOp()
+	immediate := ins.OpCode.Source() == asm.ImmSource
 	s.pc = next
 	if immediate && a.kind == plainNumber {
 		if a.always(op, b.ones) {
@@ -188,6 +197,7 @@ func (v *verifier) branch(s *state, ins *asm.Instruction, next, target int) erro
 			return nil
 		}
 	}
+
 	taken := s.clone()
 	taken.pc = target
 	v.pending = append(v.pending, taken)

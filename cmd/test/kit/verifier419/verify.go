@@ -42,6 +42,7 @@ func Check(t testing.TB, spec *ebpf.CollectionSpec) {
 			t.Errorf("map %s: %v", name, err)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(spec.Programs)) {
 		switch cost, err := Verify(spec.Programs[name], spec.Maps); {
 		case err != nil:
@@ -78,6 +79,7 @@ func Verify(p *ebpf.ProgramSpec, maps map[string]*ebpf.MapSpec) (Cost, error) {
 	if err == nil {
 		err = v.checkFlow()
 	}
+
 	if err == nil {
 		err = v.walk()
 	}
@@ -148,7 +150,8 @@ func (v *verifier) successors(pc int) []int {
 
 // checkFlow rejects loops and unreachable code, and marks where states are compared.
 func (v *verifier) checkFlow() error {
-	open, done := make([]bool, len(v.code)), make([]bool, len(v.code))
+	open := make([]bool, len(v.code))
+	done := make([]bool, len(v.code))
 	var visit func(pc int) error
 	visit = func(pc int) error {
 		open[pc] = true
@@ -165,17 +168,22 @@ func (v *verifier) checkFlow() error {
 				}
 			}
 		}
+
 		if op := v.code[pc].OpCode.JumpOp(); len(targets) > 1 {
-			v.compared[pc], v.compared[targets[1]] = true, true
+			v.compared[pc] = true
+			v.compared[targets[1]] = true
 		} else if op == asm.Call || op == asm.Ja {
 			v.compared[pc+1] = true
 		}
-		open[pc], done[pc] = false, true
+
+		open[pc] = false
+		done[pc] = true
 		return nil
 	}
 	if err := visit(0); err != nil {
 		return err
 	}
+
 	for pc, ins := range v.code {
 		if ins != nil && !done[pc] {
 			return v.errorAt(pc, errors.New("unreachable"))
@@ -212,7 +220,8 @@ func (v *verifier) follow(s *state) error {
 		if v.compared[s.pc] && v.isCovered(s) {
 			return nil
 		}
-		ins, targets := v.code[s.pc], v.successors(s.pc)
+		ins := v.code[s.pc]
+		targets := v.successors(s.pc)
 		if len(targets) == 0 {
 			_, err := s.register(asm.R0)
 			return err

@@ -35,6 +35,7 @@ func TestRules(t *testing.T) {
 	for bit := range 17 {
 		paths = append(paths, jump(asm.JSet, asm.R7, 1<<bit, 1), asm.Or.Imm(asm.R8, 1<<bit))
 	}
+
 	// A long tail reaches the limit with few paths. The cost of comparing them is quadratic.
 	paths = append(paths, slices.Repeat(code{bound}, 500)...)
 	for name, tt := range map[string]struct {

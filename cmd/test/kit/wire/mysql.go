@@ -19,7 +19,8 @@ func Packet(sequence byte, payload string) []byte {
 		if n < mysqlMost {
 			return m
 		}
-		payload, sequence = payload[n:], sequence+1
+		payload = payload[n:]
+		sequence = sequence + 1
 	}
 }
 
@@ -34,6 +35,7 @@ func Pieces(packets []byte) [][]byte {
 		}
 		packets = packets[n:]
 	}
+
 	if len(packets) > 0 {
 		pieces = append(pieces, packets)
 	}
@@ -43,16 +45,21 @@ func Pieces(packets []byte) [][]byte {
 // Compressed is a packet of the compressed protocol: three bytes of length, the
 // sequence, and the length before compression, 0 where nothing was compressed.
 func Compressed(sequence byte, packets []byte, compress bool) []byte {
-	body, before := packets, 0
+	body := packets
+	before := 0
 	if compress {
 		var b bytes.Buffer
 		w := zlib.NewWriter(&b)
 		// A buffer refuses nothing.
 		_, _ = w.Write(packets)
 		_ = w.Close()
-		body, before = b.Bytes(), len(packets)
+		body = b.Bytes()
+		before = len(packets)
 	}
-	head := []byte{byte(len(body)), byte(len(body) >> 8), byte(len(body) >> 16), sequence, byte(before), byte(before >> 8), byte(before >> 16)}
+
+	head := []byte{
+		byte(len(body)), byte(len(body) >> 8), byte(len(body) >> 16), sequence, byte(before), byte(before >> 8), byte(before >> 16),
+	}
 	return append(head, body...)
 }
 
@@ -78,7 +85,8 @@ func mysqlError(sequence byte, number uint16, state string) []byte {
 
 // mysqlRows is a result of one column and n rows.
 func mysqlRows(sequence byte, n int, status uint16) []byte {
-	m := join(Packet(sequence, "\x01"), Packet(sequence+1, "\x03def\x00\x00\x00\x01a\x00\x0c\x3f\x00\x01\x00\x00\x00\x08\x81\x00\x00\x00\x00"), mysqlEOF(sequence+2, autocommit))
+	m := join(Packet(sequence, "\x01"), Packet(sequence+1,
+		"\x03def\x00\x00\x00\x01a\x00\x0c\x3f\x00\x01\x00\x00\x00\x08\x81\x00\x00\x00\x00"), mysqlEOF(sequence+2, autocommit))
 	for range n {
 		m = append(m, Packet(sequence+3, "\x011")...)
 	}
@@ -106,9 +114,11 @@ func preparedOK(number byte) []byte {
 
 // greeted is a login, the capabilities of which are the client's.
 func greeted(capabilities uint32) []Step {
-	response := string(le32(capabilities)) + string(le32(1<<24)) + "\x2d" + strings.Repeat("\x00", 23) + "u\x00\x14" + strings.Repeat("x", 20)
+	response := string(le32(capabilities)) + string(le32(1<<24)) + "\x2d" + strings.Repeat("\x00", 23) + "u\x00\x14" +
+		strings.Repeat("x", 20)
 	return []Step{
-		Server(Packet(0, "\x0a8.0.36\x00\x01\x00\x00\x00saltsalt\x00\xff\xf7\x2d\x02\x00\xff\xc7\x15"+strings.Repeat("\x00", 10)+"saltsaltsalt\x00")),
+		Server(Packet(0,
+			"\x0a8.0.36\x00\x01\x00\x00\x00saltsalt\x00\xff\xf7\x2d\x02\x00\xff\xc7\x15"+strings.Repeat("\x00", 10)+"saltsaltsalt\x00")),
 		{Pieces: Pieces(Packet(1, response))}, Server(mysqlOK(2, 0, autocommit)),
 	}
 }
@@ -121,25 +131,33 @@ func MySQL() []Scenario {
 	// What a client sends ahead may look like anything.
 	long := Packet(0, "\x18\x07\x00\x00\x00\x00\x00"+strings.Repeat("\x17\x03\x03\x00\x20", 60))
 	list := []Scenario{
-		{Name: "text", Steps: []Step{asked(comQuery + "SELECT 1"), Server(mysqlRows(1, 2, autocommit)), asked("\x0e"), ok, asked("\x02db"), ok, asked("\x01")},
+		{Name: "text",
+			Steps: []Step{
+				asked(comQuery + "SELECT 1"), Server(mysqlRows(1, 2, autocommit)), asked("\x0e"), ok, asked("\x02db"), ok, asked("\x01"),
+			},
 			Want: map[string]uint64{"select": 1, "ping": 1, "set": 1}},
 		{Name: "a prepared statement", Steps: []Step{
 			asked(comPrepare + "INSERT INTO t VALUES (1)"), Server(preparedOK(5)), asked(executed(5)), Server(mysqlOK(1, 3, autocommit)),
-			asked("\x1a\x05\x00\x00\x00"), ok, asked(executed(5)), Server(mysqlOK(1, 3, autocommit)), asked("\x19\x05\x00\x00\x00"), asked("\x0e"), ok},
+			asked("\x1a\x05\x00\x00\x00"), ok, asked(executed(5)), Server(mysqlOK(1, 3, autocommit)), asked("\x19\x05\x00\x00\x00"),
+			asked("\x0e"), ok},
 			Want: map[string]uint64{"prepare": 2, "insert": 2, "ping": 1}, Detail: Detail{Rows: 6}},
 		{Name: "a cursor", Steps: []Step{
 			asked(comPrepare + "SELECT a FROM t"), Server(preparedOK(6)), asked(executed(6)), Server(mysqlEOF(1, autocommit|0x40)),
-			asked("\x1c\x06\x00\x00\x00\x0a\x00\x00\x00"), Server(join(Packet(1, "\x00\x04\x01"), mysqlEOF(2, autocommit|0x80))), asked(comQuery + "DELETE FROM t"), Server(mysqlOK(1, 2, autocommit))},
+			asked("\x1c\x06\x00\x00\x00\x0a\x00\x00\x00"), Server(join(Packet(1, "\x00\x04\x01"), mysqlEOF(2, autocommit|0x80))),
+			asked(comQuery + "DELETE FROM t"), Server(mysqlOK(1, 2, autocommit))},
 			Want: map[string]uint64{"prepare": 1, "select": 1, "fetch": 1, "delete": 1}, Detail: Detail{Rows: 3, LastRows: 2}},
 		{Name: "a number nobody saw prepared", Steps: []Step{asked(executed(9)), ok}, Want: map[string]uint64{"other": 1}},
 		{Name: "long data before an execution", Steps: []Step{
-			prepare[0], prepare[1], asked("\x18\x07\x00\x00\x00\x00\x00some"), Pause(), asked(executed(7)), Server(mysqlOK(1, 1, autocommit))},
+			prepare[0], prepare[1], asked("\x18\x07\x00\x00\x00\x00\x00some"), Pause(), asked(executed(7)),
+			Server(mysqlOK(1, 1, autocommit))},
 			Want: map[string]uint64{"prepare": 1, "insert": 1}},
 		{Name: "long data in pieces", Steps: []Step{
-			prepare[0], prepare[1], Client(long[:4], long[4:16], long[16:41], long[41:]), Pause(), asked(executed(7)), Server(mysqlOK(1, 1, autocommit))},
+			prepare[0], prepare[1], Client(long[:4], long[4:16], long[16:41], long[41:]), Pause(), asked(executed(7)),
+			Server(mysqlOK(1, 1, autocommit))},
 			Want: map[string]uint64{"prepare": 1, "insert": 1}, Detail: Detail{Rows: 1}},
 		{Name: "long data of more than one packet", Steps: []Step{
-			prepare[0], prepare[1], asked("\x18\x07\x00\x00\x00\x00\x00" + strings.Repeat("x", mysqlMost+10)), Pause(), asked(executed(7)), Server(mysqlOK(1, 1, autocommit))},
+			prepare[0], prepare[1], asked("\x18\x07\x00\x00\x00\x00\x00" + strings.Repeat("x", mysqlMost+10)), Pause(), asked(executed(7)),
+			Server(mysqlOK(1, 1, autocommit))},
 			Want: map[string]uint64{"prepare": 1, "insert": 1}, Detail: Detail{Rows: 1}},
 		{Name: "lengths that look like a TLS record", Steps: []Step{
 			asked(comQuery + "SELECT '" + strings.Repeat("x", 0x010316-10) + "'"), Server(mysqlRows(1, 1, autocommit)),
@@ -151,25 +169,34 @@ func MySQL() []Scenario {
 			Want: map[string]uint64{"update": 1}, Detail: Detail{Rows: 2}},
 		{Name: "several updates in one query", Steps: []Step{
 			asked(comQuery + "UPDATE t SET a=1; UPDATE t SET a=2; SELECT 1; UPDATE t SET a=3"),
-			Server(mysqlOK(1, 2, autocommit|moreResults), mysqlOK(2, 3, autocommit|moreResults), mysqlRows(3, 1, autocommit|moreResults), mysqlOK(9, 4, autocommit))},
+			Server(mysqlOK(1, 2, autocommit|moreResults), mysqlOK(2, 3, autocommit|moreResults), mysqlRows(3, 1, autocommit|moreResults),
+				mysqlOK(9, 4, autocommit))},
 			Want: map[string]uint64{"update": 1}, Detail: Detail{Rows: 9}},
 		{Name: "a query of more than one packet", Steps: []Step{
 			asked(comQuery + "INSERT INTO t VALUES ('" + strings.Repeat("x", mysqlMost+10) + "')"), Server(mysqlOK(1, 1, autocommit))},
 			Want: map[string]uint64{"insert": 1}, Detail: Detail{Rows: 1}},
 		{Name: "query attributes, none given", Steps: []Step{asked(comQuery + "\x00\x01SELECT 1"), Server(mysqlRows(1, 1, autocommit))},
 			Want: map[string]uint64{"select": 1}},
-		{Name: "query attributes", Steps: []Step{asked(comQuery + "\x01\x01\x00\x01\xfe\x00\x05trace\x04abcdSELECT 1"), Server(mysqlRows(1, 1, autocommit))},
-			Want: map[string]uint64{"select": 1}},
+		{Name: "query attributes",
+			Steps: []Step{asked(comQuery + "\x01\x01\x00\x01\xfe\x00\x05trace\x04abcdSELECT 1"), Server(mysqlRows(1, 1, autocommit))},
+			Want:  map[string]uint64{"select": 1}},
 		{Name: "query attributes of several types", Steps: []Step{
-			asked(comQuery + "\x03\x01\x02\x01\xfe\x00\x01a\x06\x00\x01b\x08\x00\x01c\x06select12345678DELETE FROM t"), Server(mysqlOK(1, 4, autocommit))},
+			asked(comQuery + "\x03\x01\x02\x01\xfe\x00\x01a\x06\x00\x01b\x08\x00\x01c\x06select12345678DELETE FROM t"),
+			Server(mysqlOK(1, 4, autocommit))},
 			Want: map[string]uint64{"delete": 1}, Detail: Detail{Rows: 4}},
-		{Name: "a reset of the connection", Steps: []Step{asked("\x1f"), Server(mysqlOK(1, 0, autocommit)), asked(comQuery + "SELECT 1"), Server(mysqlRows(1, 1, autocommit))},
+		{Name: "a reset of the connection",
+			Steps: []Step{
+				asked("\x1f"), Server(mysqlOK(1, 0, autocommit)), asked(comQuery + "SELECT 1"), Server(mysqlRows(1, 1, autocommit)),
+			},
 			Want: map[string]uint64{"set": 1, "select": 1}},
 		{Name: "a local file", Steps: []Step{asked(comQuery + "LOAD DATA LOCAL INFILE 'f' INTO TABLE t"), Server(Packet(1, "\xfbf")),
 			{Pieces: Pieces(Packet(2, "1\n2\n"))}, {Pieces: Pieces(Packet(3, ""))}, Server(mysqlOK(4, 2, autocommit))},
 			Want: map[string]uint64{"copy": 1}, Detail: Detail{Rows: 2}},
-		{Name: "a change of user", Steps: []Step{asked("\x11other\x00\x14" + strings.Repeat("x", 20) + "db\x00"), Server(Packet(1, "\xfemysql_native_password\x00salt\x00")),
-			{Pieces: Pieces(Packet(2, strings.Repeat("x", 20)))}, Server(mysqlOK(3, 0, autocommit)), asked(comQuery + "SELECT 1"), Server(mysqlRows(1, 1, autocommit))},
+		{Name: "a change of user",
+			Steps: []Step{asked("\x11other\x00\x14" + strings.Repeat("x", 20) + "db\x00"),
+				Server(Packet(1, "\xfemysql_native_password\x00salt\x00")),
+				{Pieces: Pieces(Packet(2, strings.Repeat("x", 20)))}, Server(mysqlOK(3, 0, autocommit)), asked(comQuery + "SELECT 1"),
+				Server(mysqlRows(1, 1, autocommit))},
 			Want: map[string]uint64{"auth": 1, "select": 1}},
 		{Name: "an error", Steps: []Step{asked(comQuery + "SELECT * FROM nothing"), Server(mysqlError(1, 1146, "42S02"))},
 			Want: map[string]uint64{"select!": 1}, Detail: Detail{Codes: []string{"1146"}}},
@@ -180,10 +207,12 @@ func MySQL() []Scenario {
 			Server(join(Packet(1, "\x01"), mysqlEOF(3, autocommit), Packet(4, "\x011"), mysqlError(5, 1317, "70100")))},
 			Want: map[string]uint64{"select!": 1}, Detail: Detail{Codes: []string{"1317"}}},
 		{Name: "an error of a later statement", Steps: []Step{
-			asked(comQuery + "UPDATE t SET a=1; BURN t"), Server(join(mysqlOK(1, 2, autocommit|moreResults), mysqlError(2, 1064, "42000")))},
+			asked(comQuery + "UPDATE t SET a=1; BURN t"),
+			Server(join(mysqlOK(1, 2, autocommit|moreResults), mysqlError(2, 1064, "42000")))},
 			Want: map[string]uint64{"update!": 1}, Detail: Detail{Rows: 2, Codes: []string{"1064"}}},
 		{Name: "a deadlock, and the transaction once more", Steps: []Step{asked(comQuery + "BEGIN"), Server(mysqlOK(1, 0, inTransaction)),
-			asked(comQuery + "DELETE FROM t"), Server(mysqlError(1, 1213, "40001")), asked(comQuery + "BEGIN"), Server(mysqlOK(1, 0, inTransaction)),
+			asked(comQuery + "DELETE FROM t"), Server(mysqlError(1, 1213, "40001")), asked(comQuery + "BEGIN"),
+			Server(mysqlOK(1, 0, inTransaction)),
 			asked(comQuery + "COMMIT"), Server(mysqlOK(1, 0, autocommit))},
 			Want: map[string]uint64{"txn": 3, "delete!": 1}, Detail: Detail{Transactions: []string{"rollback", "commit"}}},
 		{Name: "commits that fail", Steps: []Step{
@@ -211,7 +240,8 @@ func MySQL() []Scenario {
 			asked(comQuery + "XA RECOVER"), ok, asked(comQuery + "ROLLBACK"), ok, asked(comQuery + "xa commit 'b'"), ok},
 			Want: map[string]uint64{"txn": 7}, Detail: Detail{Transactions: []string{"unknown", "commit"}, TwoPhase: true}},
 		{Name: "a transaction", Steps: []Step{asked(comQuery + "BEGIN"), Server(mysqlOK(1, 0, inTransaction)),
-			asked(comQuery + "DELETE FROM t"), Server(mysqlOK(1, 4, inTransaction)), asked(comQuery + "COMMIT"), Server(mysqlOK(1, 0, autocommit))},
+			asked(comQuery + "DELETE FROM t"), Server(mysqlOK(1, 4, inTransaction)), asked(comQuery + "COMMIT"),
+			Server(mysqlOK(1, 0, autocommit))},
 			Want: map[string]uint64{"txn": 2, "delete": 1}, Detail: Detail{Rows: 4, Transactions: []string{"commit"}}},
 		{Name: "a login", Steps: append(greeted(0x81a285), asked(comQuery+"SELECT 1"), Server(mysqlRows(1, 1, autocommit))),
 			Want: map[string]uint64{"auth": 1, "select": 1}},
@@ -220,19 +250,29 @@ func MySQL() []Scenario {
 		{Name: "a connection that was idle for too long", Steps: []Step{Server(mysqlError(0, 4031, "HY000"))}, Want: map[string]uint64{}},
 		{Name: "a refused login", Steps: append(greeted(0x81a285)[:2], Server(mysqlError(2, 1045, "28000"))),
 			Want: map[string]uint64{"auth!": 1}, Detail: Detail{Codes: []string{"1045"}}},
-		{Name: "a login by another method that is refused", Steps: append(greeted(0x81a285)[:2], Server(Packet(2, "\xfeparsec\x00"+strings.Repeat("s", 32))),
-			Client(Packet(3, "")), Server(Packet(4, "P\x00"+strings.Repeat("s", 18))), Step{Pieces: Pieces(Packet(5, strings.Repeat("x", 96)))}, Server(mysqlError(6, 1045, "28000"))),
-			Want: map[string]uint64{"auth!": 1}, Detail: Detail{Codes: []string{"1045"}}},
+		{Name: "a login by another method that is refused",
+			Steps: append(greeted(0x81a285)[:2], Server(Packet(2, "\xfeparsec\x00"+strings.Repeat("s", 32))),
+				Client(Packet(3, "")), Server(Packet(4, "P\x00"+strings.Repeat("s", 18))),
+				Step{Pieces: Pieces(Packet(5, strings.Repeat("x", 96)))}, Server(mysqlError(6, 1045, "28000"))),
+			Want:   map[string]uint64{"auth!": 1},
+			Detail: Detail{Codes: []string{"1045"}}},
 		{Name: "a login of two factors", Steps: append(greeted(0x81a285)[:2], Server(Packet(2, "\x02authentication_webauthn\x00salt")),
 			Step{Pieces: Pieces(Packet(3, strings.Repeat("x", 96)))}, Server(mysqlError(4, 1045, "28000"))),
 			Want: map[string]uint64{"auth!": 1}, Detail: Detail{Codes: []string{"1045"}}},
 		{Name: "a pool of threads", Apart: true, Steps: []Step{asked(comQuery + "SELECT 1"), Server(mysqlRows(1, 1, autocommit)), Pause(),
 			asked(comQuery + "UPDATE t SET a=1"), Server(mysqlOK(1, 1, autocommit)), Pause(), asked("\x0e"), ok},
 			Want: map[string]uint64{"select": 1, "update": 1, "ping": 1}, Detail: Detail{Rows: 1}},
-		{Name: "a replica that is refused", Steps: []Step{asked("\x12\x04\x00\x00\x00\x00\x00\x01\x00\x00\x00"), Server(mysqlError(1, 1227, "42000")),
-			asked(comQuery + "SELECT 1"), Server(mysqlRows(1, 1, autocommit))}, Want: map[string]uint64{"admin!": 1, "select": 1}, Detail: Detail{Codes: []string{"1227"}}},
-		{Name: "a replica", Steps: []Step{asked("\x12\x04\x00\x00\x00\x00\x00\x01\x00\x00\x00"), Server(Packet(1, "\x00an event")), Server(Packet(2, "\x00another"))},
-			Want: map[string]uint64{}, Detail: Detail{Stream: true}},
+		{Name: "a replica that is refused",
+			Steps: []Step{asked("\x12\x04\x00\x00\x00\x00\x00\x01\x00\x00\x00"), Server(mysqlError(1, 1227, "42000")),
+				asked(comQuery + "SELECT 1"), Server(mysqlRows(1, 1, autocommit))},
+			Want:   map[string]uint64{"admin!": 1, "select": 1},
+			Detail: Detail{Codes: []string{"1227"}}},
+		{Name: "a replica",
+			Steps: []Step{
+				asked("\x12\x04\x00\x00\x00\x00\x00\x01\x00\x00\x00"), Server(Packet(1, "\x00an event")), Server(Packet(2, "\x00another")),
+			},
+			Want:   map[string]uint64{},
+			Detail: Detail{Stream: true}},
 	}
 	return append(append(list, dialects()...), oceanBase()...)
 }
@@ -255,32 +295,53 @@ func dialects() []Scenario {
 	for _, command := range []int{0x12, 0x13, 0x1e, 0x20, 0x21} {
 		older = append(older, frame(Compressed(0, query(0x100+command), true)), Server(reply))
 	}
+
 	return []Scenario{
-		{Name: "compression, packets left as they are", Steps: append(append([]Step(nil), compressed...), frame(Compressed(0, ping, false)), Server(reply)),
-			Want: map[string]uint64{"auth": 1, "other": 1}},
+		{Name: "compression, packets left as they are",
+			Steps: append(append([]Step(nil), compressed...), frame(Compressed(0, ping, false)), Server(reply)),
+			Want:  map[string]uint64{"auth": 1, "other": 1}},
 		{Name: "compression", Steps: append(append([]Step(nil), compressed...), frame(Compressed(0, long, true)), Server(reply)),
 			Want: map[string]uint64{"auth": 1, "other": 1}},
 		{Name: "compression that began before the timer", Steps: older, Want: map[string]uint64{"other": uint64(len(older) / 2)}},
-		{Name: "compression that began before the timer, read ahead", Calls: ReadWrite, Steps: []Step{Client(Compressed(0, ping, false)), Server(reply), Client(Compressed(0, long, true)), Server(reply)},
+		{Name: "compression that began before the timer, read ahead",
+			Calls: ReadWrite,
+			Steps: []Step{Client(Compressed(0, ping, false)), Server(reply), Client(Compressed(0, long, true)), Server(reply)},
+			Want:  map[string]uint64{"other": 2}},
+		{Name: "compression, a statement that is closed",
+			Steps: []Step{
+				frame(Compressed(0, ping, false)), Server(reply), frame(Compressed(0, closed, false)), Pause(),
+				frame(Compressed(0, ping, false)), Server(reply),
+			},
 			Want: map[string]uint64{"other": 2}},
-		{Name: "compression, a statement that is closed", Steps: []Step{frame(Compressed(0, ping, false)), Server(reply), frame(Compressed(0, closed, false)), Pause(), frame(Compressed(0, ping, false)), Server(reply)},
-			Want: map[string]uint64{"other": 2}},
-		{Name: "TiDB: a command of three bytes", Calls: ReadWrite, Steps: []Step{Client(Packet(0, "\x02db")), ok}, Want: map[string]uint64{"set": 1}},
+		{
+			Name:  "TiDB: a command of three bytes",
+			Calls: ReadWrite,
+			Steps: []Step{Client(Packet(0, "\x02db")), ok},
+			Want:  map[string]uint64{"set": 1},
+		},
 		{Name: "MariaDB: a bulk execution of what was prepared last", Steps: []Step{
 			asked(comPrepare + "INSERT INTO t VALUES (?)"), Server(preparedOK(8)), asked(bulk), Server(mysqlOK(1, 2, autocommit))},
 			Want: map[string]uint64{"prepare": 1, "insert": 1}, Detail: Detail{Rows: 2}},
-		{Name: "MariaDB: progress before the answer", Steps: []Step{asked(comQuery + "ALTER TABLE t FORCE"), Server(progress, mysqlOK(2, 0, autocommit))},
-			Want: map[string]uint64{"ddl": 1}},
-		{Name: "TiDB: a length that looks like a TLS record", Calls: ReadWrite, Steps: []Step{
-			Client(Packet(0, comQuery+"SELECT '"+strings.Repeat("x", 0x010317-10)+"'")), Server(mysqlRows(1, 1, autocommit))}, Want: map[string]uint64{"select": 1}},
+		{Name: "MariaDB: progress before the answer",
+			Steps: []Step{asked(comQuery + "ALTER TABLE t FORCE"), Server(progress, mysqlOK(2, 0, autocommit))},
+			Want:  map[string]uint64{"ddl": 1}},
+		{Name: "TiDB: a length that looks like a TLS record",
+			Calls: ReadWrite,
+			Steps: []Step{
+				Client(Packet(0, comQuery+"SELECT '"+strings.Repeat("x", 0x010317-10)+"'")), Server(mysqlRows(1, 1, autocommit))},
+			Want: map[string]uint64{"select": 1}},
 		{Name: "TiDB: read ahead", Calls: ReadWrite, Steps: []Step{
 			Client(Packet(0, comQuery+"SELECT 1")), Server(mysqlRows(1, 1, autocommit)),
 			Client(join(Packet(0, "\x19\x05\x00\x00\x00"), Packet(0, comQuery+"UPDATE t SET a=1"))), Server(mysqlOK(1, 1, autocommit))},
 			Want: map[string]uint64{"select": 1, "update": 1}},
-		{Name: "GoldenDB: a statement for all shards", Steps: []Step{asked(comQuery + "/*+ ADD_GROUP */ update t set a=1"), Server(mysqlOK(1, 9, autocommit))},
-			Want: map[string]uint64{"update": 1}, Detail: Detail{Rows: 9}},
-		{Name: "TDSQL: statements with directions", Steps: []Step{asked(comQuery + "/*sets:allsets*/ select 1"), Server(mysqlRows(1, 1, autocommit)),
-			asked(comQuery + "/*proxy*/show status"), Server(mysqlRows(1, 1, autocommit)), asked(comQuery + "/*master*/replace into t values (1)"), ok},
+		{Name: "GoldenDB: a statement for all shards",
+			Steps:  []Step{asked(comQuery + "/*+ ADD_GROUP */ update t set a=1"), Server(mysqlOK(1, 9, autocommit))},
+			Want:   map[string]uint64{"update": 1},
+			Detail: Detail{Rows: 9}},
+		{Name: "TDSQL: statements with directions",
+			Steps: []Step{asked(comQuery + "/*sets:allsets*/ select 1"), Server(mysqlRows(1, 1, autocommit)),
+				asked(comQuery + "/*proxy*/show status"), Server(mysqlRows(1, 1, autocommit)),
+				asked(comQuery + "/*master*/replace into t values (1)"), ok},
 			Want: map[string]uint64{"select": 1, "show": 1, "replace": 1}},
 	}
 }

@@ -93,6 +93,7 @@ func Play(ctx context.Context, l *net.TCPListener, s Scenario) error {
 	if err != nil {
 		return err
 	}
+
 	answer := func(do func() error) error { return do() }
 	if s.Apart {
 		// Nothing else runs on this goroutine's thread.
@@ -104,6 +105,7 @@ func Play(ctx context.Context, l *net.TCPListener, s Scenario) error {
 			return <-done
 		}
 	}
+
 	for i, step := range s.Steps {
 		if step.Before != nil {
 			step.Before()
@@ -121,6 +123,7 @@ func play(client, server *net.TCPConn, calls Calls, step Step, answer func(func(
 	for _, p := range step.Pieces {
 		all = append(all, p...)
 	}
+
 	done := make(chan error, 1)
 	if !step.FromServer {
 		go func() {
@@ -139,6 +142,7 @@ func play(client, server *net.TCPConn, calls Calls, step Step, answer func(func(
 		}
 		return errors.Join(err, <-done)
 	}
+
 	time.Sleep(step.Rest)
 	go func() {
 		got := make([]byte, len(all))
@@ -183,6 +187,7 @@ func receive(c *net.TCPConn, calls Calls, buffer []byte) (n int, err error) {
 	if err != nil {
 		return 0, err
 	}
+
 	var failed error
 	err = raw.Read(func(fd uintptr) bool {
 		switch calls {
@@ -206,6 +211,7 @@ func send(c *net.TCPConn, calls Calls, data []byte) error {
 	if err != nil {
 		return err
 	}
+
 	for len(data) > 0 {
 		var n int
 		var failed error

@@ -7,7 +7,8 @@ import "regexp"
 func special() map[string][]string {
 	return map[string][]string{
 		"needs cgroup version 2 with PSI": {
-			"container_pressure_cpu_waiting_seconds_total", "container_pressure_io_stalled_seconds_total", "container_pressure_io_waiting_seconds_total",
+			"container_pressure_cpu_waiting_seconds_total", "container_pressure_io_stalled_seconds_total",
+			"container_pressure_io_waiting_seconds_total",
 			"container_pressure_memory_stalled_seconds_total", "container_pressure_memory_waiting_seconds_total",
 		},
 		"needs a placement": {"mooring_instance_numa_local_ratio"},
@@ -17,8 +18,10 @@ func special() map[string][]string {
 			"mooring_instance_tcp_listen_drops_total", "mooring_instance_tcp_listen_overflows_total",
 		},
 		"needs a block device, and fentry for fsync": {
-			"mooring_instance_block_io_duration_seconds", "mooring_instance_block_io_duration_seconds_bucket", "mooring_instance_block_io_duration_seconds_count",
-			"mooring_instance_fsync_duration_seconds", "mooring_instance_fsync_duration_seconds_bucket", "mooring_instance_fsync_duration_seconds_count",
+			"mooring_instance_block_io_duration_seconds", "mooring_instance_block_io_duration_seconds_bucket",
+			"mooring_instance_block_io_duration_seconds_count",
+			"mooring_instance_fsync_duration_seconds", "mooring_instance_fsync_duration_seconds_bucket",
+			"mooring_instance_fsync_duration_seconds_count",
 		},
 		"needs a mount namespace of the instance's own": {
 			"mooring_instance_directory_size_bytes", "mooring_instance_directory_available_bytes", "mooring_instance_directory_used_bytes",

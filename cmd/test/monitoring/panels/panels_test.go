@@ -14,6 +14,7 @@ func TestEverySpecialMetricIsOfSomeQuery(t *testing.T) {
 			found[name] = true
 		}
 	}
+
 	for why, metrics := range special() {
 		require.NotEmpty(t, why)
 		for _, name := range metrics {

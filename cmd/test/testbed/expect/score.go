@@ -57,6 +57,7 @@ func (s Score) Check(recorded Record) error {
 	if len(s.FalseWarnings) > 0 {
 		errs = append(errs, fmt.Errorf("false warnings: %s", list(s.FalseWarnings)))
 	}
+
 	valid := len(s.Right) + len(s.Missed) + len(s.Healthy) + len(s.FalseWarnings)
 	if all := valid + len(s.NotHappened); valid == 0 || float64(valid) < minValidShare*float64(all) {
 		errs = append(errs, fmt.Errorf("no score: only %d of %d cases happened; check their loads and the selection", valid, all))

@@ -48,10 +48,12 @@ func ReadTimes(output []byte, name string) (Times, error) {
 	if err := json.Unmarshal(output, &reply); err != nil {
 		return nil, fmt.Errorf("read the instances: %w", err)
 	}
+
 	for _, in := range reply.Instances {
 		if in.ID != name && in.Pod != name {
 			continue
 		}
+
 		times := Times{}
 		for _, d := range in.Digests {
 			s := d.TimeSplit
@@ -76,7 +78,8 @@ type AddedTime struct {
 func Added(start, healthy, end Times) AddedTime {
 	a := AddedTime{ByClass: map[string]float64{}}
 	for id, last := range end {
-		first, middle := start[id], healthy[id]
+		first := start[id]
+		middle := healthy[id]
 		scale := (last.calls - middle.calls) / max(1, middle.calls-first.calls)
 		added := func(first, middle, last float64) float64 { return last - middle - scale*(middle-first) }
 		a.Total += added(first.seconds, middle.seconds, last.seconds)
@@ -84,12 +87,14 @@ func Added(start, healthy, end Times) AddedTime {
 			a.ByClass[class] += added(first.byClass[class], middle.byClass[class], spent)
 		}
 	}
+
 	// A class that shrank, because the machine was busier during the baseline, must not raise the share of the others.
 	grown := 0.0
 	for class, spent := range a.ByClass {
 		a.ByClass[class] = max(0, spent)
 		grown += a.ByClass[class]
 	}
+
 	a.Total = max(a.Total, grown)
 	return a
 }

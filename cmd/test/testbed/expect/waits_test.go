@@ -16,7 +16,8 @@ func timesOf(t *testing.T, calls, cpu, asleep int) Times {
 }
 
 func TestAddedTimeExcludesTheUsualTimePerCall(t *testing.T) {
-	start, healthy := timesOf(t, 100, 50, 0), timesOf(t, 200, 60, 0)
+	start := timesOf(t, 100, 50, 0)
+	healthy := timesOf(t, 200, 60, 0)
 
 	locked := Added(start, healthy, timesOf(t, 400, 81, 9))
 	require.InDelta(t, 10, locked.Total, 1e-9)

@@ -71,11 +71,13 @@ func (d *Bed) ShowOutput(ctx context.Context, args ...string) (string, error) {
 
 // Refresh returns once the agent has published a snapshot that it started after the call.
 func (a *Agent) Refresh(ctx context.Context) error {
-	last, newer := time.Now(), 0
+	last := time.Now()
+	newer := 0
 	return Await(ctx, "a new snapshot of the agent", func() (bool, error) {
 		s, err := poll(ctx)
 		if at := s.GetTime().AsTime(); at.After(last) {
-			last, newer = at, newer+1
+			last = at
+			newer = newer + 1
 		}
 		return newer == 2, err
 	})
@@ -145,6 +147,7 @@ func Metric(ctx context.Context, name string, labels ...string) (float64, error)
 	if err != nil {
 		return 0, fmt.Errorf("scrape: %w", err)
 	}
+
 	var sum float64
 	found := false
 	for line := range strings.Lines(body) {
@@ -155,12 +158,16 @@ func Metric(ctx context.Context, name string, labels ...string) (float64, error)
 		if slices.ContainsFunc(labels, func(l string) bool { return !strings.Contains(series, l) }) {
 			continue
 		}
+
 		v, err := strconv.ParseFloat(value, 64)
 		if err != nil {
 			return 0, fmt.Errorf("read %q: %w", line, err)
 		}
-		sum, found = sum+v, true
+
+		sum = sum + v
+		found = true
 	}
+
 	if !found {
 		return 0, errors.New("no series " + name + "{" + strings.Join(labels, ",") + "}")
 	}

@@ -90,6 +90,7 @@ func (d *Bed) Report(err error) int {
 		fmt.Println()
 		err = errors.Join(err, d.Figures.Print(os.Stdout))
 	}
+
 	switch {
 	case err != nil:
 		if d.Agent.Process != nil {
@@ -137,6 +138,7 @@ func (d *Bed) StartDatabases(ctx context.Context) error {
 			return err
 		}
 	}
+
 	var starting errgroup.Group
 	starting.Go(func() (err error) {
 		d.Orders, err = d.StartDatabase(ctx, "orders", 1, 5432, dbserver.StartPostgres)

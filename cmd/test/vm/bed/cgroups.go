@@ -31,7 +31,8 @@ func WriteControls(dir string, values map[string]string) error {
 
 // setStartLimits gives a database its initial size.
 func (db *Database) setStartLimits() error {
-	quota, memory := strconv.Itoa(StartMillicores*100), strconv.Itoa(startMemory)
+	quota := strconv.Itoa(StartMillicores * 100)
+	memory := strconv.Itoa(startMemory)
 	if kerneltest.CgroupV1() {
 		return WriteControls(db.CgroupDir, map[string]string{"cpu.cfs_quota_us": quota, "memory.limit_in_bytes": memory})
 	}
@@ -40,9 +41,11 @@ func (db *Database) setStartLimits() error {
 
 // Prioritize removes a database's CPU limit and gives it the highest weight.
 func (db *Database) Prioritize() error {
-	unlimited, weight := map[string]string{"cpu.max": "max"}, map[string]string{"cpu.weight": "10000"}
+	unlimited := map[string]string{"cpu.max": "max"}
+	weight := map[string]string{"cpu.weight": "10000"}
 	if kerneltest.CgroupV1() {
-		unlimited, weight = map[string]string{"cpu.cfs_quota_us": "-1"}, map[string]string{"cpu.shares": "102400"}
+		unlimited = map[string]string{"cpu.cfs_quota_us": "-1"}
+		weight = map[string]string{"cpu.shares": "102400"}
 	}
 	return errors.Join(
 		WriteControls(db.CgroupDir, unlimited), WriteControls(db.CgroupDir, weight), WriteControls(filepath.Dir(db.CgroupDir), weight))

@@ -31,7 +31,9 @@ func ClientCommand(ctx context.Context, program string, db *Database, args ...st
 	case "pgbench":
 		args = append(args, "-h", db.Address, "-p", port, "-U", "postgres", "postgres")
 	case "sysbench":
-		args = append([]string{"--db-driver=mysql", "--mysql-host=" + db.Address, "--mysql-port=" + port, "--mysql-user=root", "--tables=1"}, args...)
+		args = append([]string{
+			"--db-driver=mysql", "--mysql-host=" + db.Address, "--mysql-port=" + port, "--mysql-user=root", "--tables=1",
+		}, args...)
 	}
 	return dbserver.Command(ctx, "", "", program, args...)
 }
@@ -118,7 +120,8 @@ func StartLoad(ctx context.Context, program string, db *Database, args ...string
 		return nil, err
 	}
 	l := &Load{Cmd: cmd}
-	cmd.Stdout, cmd.Stderr = &l.out, &l.out
+	cmd.Stdout = &l.out
+	cmd.Stderr = &l.out
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start load: %w", err)
 	}

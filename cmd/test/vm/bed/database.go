@@ -51,7 +51,9 @@ func JoinNetns(ctx context.Context, name, link string, n int) error {
 
 // StartDatabase gives a server what a pod would: a cgroup with limits and a
 // network namespace joined to the host by a veth pair.
-func (d *Bed) StartDatabase(ctx context.Context, name string, n, port int, start func(context.Context, dbserver.Options) (*dbserver.Server, error)) (*Database, error) {
+func (d *Bed) StartDatabase(
+	ctx context.Context, name string, n, port int, start func(context.Context, dbserver.Options) (*dbserver.Server, error),
+) (*Database, error) {
 	db := &Database{Name: name, CgroupDir: kerneltest.CgroupDir("demo/" + name), Link: "veth-" + name}
 	address := fmt.Sprintf("10.77.%d.2", n)
 	if err := JoinNetns(ctx, name, db.Link, n); err != nil {
@@ -62,11 +64,14 @@ func (d *Bed) StartDatabase(ctx context.Context, name string, n, port int, start
 		Cgroup: db.CgroupDir, Netns: filepath.Join("/run/netns", name),
 		// With "minimal", nothing but a writing statement writes to the log:
 		// PostgreSQL panics when its log cannot be written.
-		Args: map[string][]string{"orders": {"-c", "wal_level=minimal", "-c", "max_wal_senders=0", "-c", "fsync=" + strconv.FormatBool(d.Fsync)}}[name],
+		Args: map[string][]string{
+			"orders": {"-c", "wal_level=minimal", "-c", "max_wal_senders=0", "-c", "fsync=" + strconv.FormatBool(d.Fsync)},
+		}[name],
 	}
 	if name == "orders" && d.HostNetwork {
 		address = fmt.Sprintf("10.77.%d.1", n)
-		o.Address, o.Netns = address, ""
+		o.Address = address
+		o.Netns = ""
 	}
 	db.serve = func(ctx context.Context, kept bool) error {
 		if err := kerneltest.CreateCgroup(db.CgroupDir); err != nil {
@@ -116,6 +121,7 @@ func (d *Bed) loadData(ctx context.Context) error {
 	if _, err := d.Ledger.Query(ctx, "CREATE DATABASE sbtest"); err != nil {
 		return err
 	}
+
 	if out, err := d.RunClient(ctx, "sysbench", d.Ledger, "oltp_point_select", "--table-size=2000", "prepare"); err != nil {
 		return fmt.Errorf("fill ledger: %w: %s", err, out)
 	}
@@ -164,6 +170,7 @@ func (db *Database) BytesOnNode(node int) (there, all float64) {
 		case len(f) == 0 || f[0] != "anon" && f[0] != "shmem":
 			continue
 		}
+
 		for _, kv := range f[1:] {
 			k, v, _ := strings.Cut(kv, "=")
 			n, err := strconv.ParseFloat(v, 64)
@@ -188,10 +195,12 @@ func (db *Database) MappedOnNode(node int) float64 {
 		if err != nil {
 			continue // it has ended
 		}
+
 		for line := range strings.Lines(string(b)) {
 			if strings.Contains(line, " file=") && !strings.Contains(line, " file=/dev/") && !strings.Contains(line, " file=/SYSV") {
 				continue
 			}
+
 			for field := range strings.FieldsSeq(line) {
 				k, v, _ := strings.Cut(field, "=")
 				n, err := strconv.ParseFloat(v, 64)

@@ -65,10 +65,12 @@ func FootprintOf(pid int) (Footprint, error) {
 	if err != nil {
 		return Footprint{}, fmt.Errorf("read the agent's memory: %w", err)
 	}
+
 	m := resident.FindSubmatch(b)
 	if m == nil {
 		return Footprint{}, errors.New("no VmRSS in the agent's status")
 	}
+
 	files, err := os.ReadDir(filepath.Join(dir, "fd"))
 	if err != nil {
 		return Footprint{}, fmt.Errorf("list the agent's files: %w", err)

@@ -103,6 +103,7 @@ func (n *Node) Configure(ctx context.Context, rules *agentpb.IsolationRules, dec
 	if _, err := n.Apply(ctx, &agentpb.ApplyRequest{Desired: &agentpb.ApplyRequest_Policy{Policy: policy}}); err != nil {
 		return fmt.Errorf("send the policy: %w", err)
 	}
+
 	return Await(ctx, "the policy to be enforced", func() (bool, error) {
 		s, err := n.Status(ctx, &agentpb.StatusRequest{})
 		graded := 0

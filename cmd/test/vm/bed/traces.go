@@ -101,6 +101,7 @@ func (d *Bed) Traces() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, args := range d.networkTraces() {
 		line, err := Output(args...)
 		if err != nil {
@@ -108,6 +109,7 @@ func (d *Bed) Traces() ([]string, error) {
 		}
 		out = append(out, line)
 	}
+
 	for _, list := range []struct {
 		name, file string
 		of         func(string) []string
@@ -122,6 +124,7 @@ func (d *Bed) Traces() ([]string, error) {
 		}
 		out = append(out, fmt.Sprintf("%s %q", list.name, list.of(string(b))))
 	}
+
 	keepers, err := countKeepers()
 	return append(out, keepers), err
 }
@@ -177,6 +180,7 @@ func (d *Bed) Effects() ([]string, error) {
 		}
 		out = append(out, more...)
 	}
+
 	loads, err := ownProcesses(filepath.Dir(kerneltest.CgroupFile(d.Orders.CgroupDir, "cpu.stat")))
 	return append(out, loads), err
 }
@@ -197,6 +201,7 @@ func ownProcesses(dir string) (string, error) {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return "", fmt.Errorf("list processes: %w", err)
 	}
+
 	n := 0
 	for _, pid := range strings.Fields(string(b)) {
 		exe, err := os.Readlink(filepath.Join("/proc", pid, "exe"))
@@ -212,7 +217,8 @@ func (d *Bed) CheckData(ctx context.Context) error {
 	if _, err := d.Orders.Query(ctx, "CREATE EXTENSION IF NOT EXISTS amcheck"); err != nil {
 		return err
 	}
-	_, err := d.Orders.Query(ctx, "SELECT bt_index_check(c.oid, true) FROM pg_class c JOIN pg_am a ON a.oid = c.relam WHERE a.amname = 'btree' AND c.relkind = 'i'")
+	_, err := d.Orders.Query(ctx,
+		"SELECT bt_index_check(c.oid, true) FROM pg_class c JOIN pg_am a ON a.oid = c.relam WHERE a.amname = 'btree' AND c.relkind = 'i'")
 	d.Figures.Equal("orders: every index agrees with its table", Bit(err == nil), "", 1)
 	out, qerr := d.Ledger.Query(ctx, "CHECK TABLE sbtest.sbtest1 EXTENDED")
 	d.Figures.Equal("ledger: its table is sound", Bit(qerr == nil && strings.Contains(out, "OK")), "", 1)

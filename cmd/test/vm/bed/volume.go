@@ -23,6 +23,7 @@ func (d *Bed) MakeVolume() error {
 			return fmt.Errorf("make a volume: %w", err)
 		}
 	}
+
 	script := `set -e
 		modprobe -a loop dm-mod 2>/dev/null || true # which some kernels have built in
 		loop=$(losetup --find --show "$1")
@@ -31,7 +32,8 @@ func (d *Bed) MakeVolume() error {
 		[ "$4" = kept ] || mkfs.ext4 -q "$disk"
 		mkdir -p "$3"
 		mount "$disk" "$3"`
-	out, err := exec.Command("/bin/sh", "-c", script, "sh", volumeImage, Volume, filepath.Join("/scratch", "orders"), map[bool]string{true: "kept"}[kept]).CombinedOutput()
+	out, err := exec.Command("/bin/sh", "-c", script, "sh", volumeImage, Volume, filepath.Join("/scratch", "orders"),
+		map[bool]string{true: "kept"}[kept]).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("make a volume: %w: %s", err, out)
 	}

@@ -63,6 +63,7 @@ func killAll(cgroup string) error {
 	if err != nil || len(b) == 0 {
 		return errors.Join(err, fmt.Errorf("no process is found in %s", cgroup))
 	}
+
 	for _, text := range strings.Fields(string(b)) {
 		pid, err := strconv.Atoi(text)
 		if err != nil {
@@ -148,6 +149,7 @@ func (d *suite) fillUntil(_ context.Context, t *trial) error {
 	for err == nil {
 		_, err = f.Write(make([]byte, 64<<10))
 	}
+
 	if !errors.Is(err, syscall.ENOSPC) {
 		return fmt.Errorf("fill the agent's disk: %w", err)
 	}
@@ -166,12 +168,14 @@ func (d *suite) cutOff(ctx context.Context, t *trial) error {
 		}
 		renewed = time.Now() // on a busy machine seconds after the first one was
 	}
+
 	lease := t.asked[0].GetFault().GetLease().AsDuration()
 	t.over = renewed.Add(lease)
 	t.watch.expect(t.over)
 	if err := cutControl(ctx, "down"); err != nil {
 		return err
 	}
+
 	lost, cancel := context.WithTimeout(ctx, lease)
 	defer cancel()
 	_, err := t.controller.Apply(lost, t.asked[0])
@@ -182,6 +186,7 @@ func (d *suite) cutOff(ctx context.Context, t *trial) error {
 	if serr != nil {
 		return serr
 	}
+
 	for _, uid := range t.uids() {
 		if f, err := d.Reported(ctx, uid); err != nil || f.GetReason() != "lease" {
 			return errors.Join(err, fmt.Errorf("fault %s ended by %q and not with its lease", uid, f.GetReason()))

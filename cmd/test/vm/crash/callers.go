@@ -203,8 +203,11 @@ func askOn(conn net.Conn, sql string, deadline time.Time) error {
 	if err := conn.SetDeadline(deadline); err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}
+
 	in := bufio.NewReader(conn)
-	for _, message := range [][]byte{wire.PG(0, "\x00\x03\x00\x00user\x00postgres\x00database\x00postgres\x00\x00"), wire.PG('Q', sql+"\x00")} {
+	for _, message := range [][]byte{
+		wire.PG(0, "\x00\x03\x00\x00user\x00postgres\x00database\x00postgres\x00\x00"), wire.PG('Q', sql+"\x00"),
+	} {
 		if _, err := conn.Write(message); err != nil {
 			return fmt.Errorf("ask: %w", err)
 		}
@@ -223,14 +226,17 @@ func readAnswer(in io.Reader) error {
 		if _, err := io.ReadFull(in, head[:]); err != nil {
 			return errors.Join(wrong, fmt.Errorf("read an answer: %w", err))
 		}
+
 		length := int64(binary.BigEndian.Uint32(head[1:])) - 4
 		if length < 0 {
 			return fmt.Errorf("read an answer: a message of %d bytes", length)
 		}
+
 		var body strings.Builder
 		if _, err := io.CopyN(&body, in, length); err != nil {
 			return errors.Join(wrong, fmt.Errorf("read an answer: %w", err))
 		}
+
 		switch head[0] {
 		case 'E':
 			wrong = fmt.Errorf("the server says %q", body.String())

@@ -12,7 +12,9 @@ import (
 )
 
 func TestResponseEndsAtReadyForQuery(t *testing.T) {
-	row, wrong, ready := wire.PG('D', "\x00\x00"), wire.PG('E', "SERROR\x00C42601\x00\x00"), wire.PG('Z', "I")
+	row := wire.PG('D', "\x00\x00")
+	wrong := wire.PG('E', "SERROR\x00C42601\x00\x00")
+	ready := wire.PG('Z', "I")
 	in := bytes.NewReader(bytes.Join([][]byte{row, ready, wrong, ready, wrong}, nil))
 	require.NoError(t, readAnswer(in))
 	require.ErrorContains(t, readAnswer(in), "42601")
@@ -24,7 +26,9 @@ func TestResponseEndsAtReadyForQuery(t *testing.T) {
 
 func TestEarlierRequestDoesNotShowRecovery(t *testing.T) {
 	end := time.Now()
-	c := &callers{answers: []answer{{end.Add(-time.Second), 3 * time.Second}, {end.Add(time.Second), time.Second}, {end.Add(2 * time.Second), 0}}}
+	c := &callers{
+		answers: []answer{{end.Add(-time.Second), 3 * time.Second}, {end.Add(time.Second), time.Second}, {end.Add(2 * time.Second), 0}},
+	}
 	took, err := c.servedAgain(end, servedWithin)
 	require.NoError(t, err)
 	require.Equal(t, 2*time.Second, took)

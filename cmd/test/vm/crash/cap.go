@@ -28,12 +28,15 @@ func (d *suite) surviveCap(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	oneCPU, weight := map[string]string{"cpuset.cpus": "1"}, map[string]string{"cpu.weight": "800"}
+
+	oneCPU := map[string]string{"cpuset.cpus": "1"}
+	weight := map[string]string{"cpu.weight": "800"}
 	quota := func() string { return burner.File("", "cpu.max") }
 	if d.cgroupV1 {
 		weight = map[string]string{"cpu.shares": "8192"}
 		quota = func() string { return burner.File("sidecar", "cpu.cfs_quota_us") }
 	}
+
 	server, err := dbserver.StartPostgres(ctx, dbserver.Options{
 		Dir: "/scratch/teller/data", Address: "127.0.0.1", Port: 5432, Cgroup: victim.Dir("main"),
 	})
@@ -49,6 +52,7 @@ func (d *suite) surviveCap(ctx context.Context) error {
 	); err != nil {
 		return err
 	}
+
 	client, err := lab.StartSteadyClient(ctx, server.Address, lab.Compute)
 	if err != nil {
 		return err
@@ -63,7 +67,8 @@ func (d *suite) surviveCap(ctx context.Context) error {
 }
 
 func (d *suite) killDuringCap(ctx context.Context, client *lab.SteadyClient, quota func() string) error {
-	original, seen := quota(), map[string]bool{}
+	original := quota()
+	seen := map[string]bool{}
 	// Only the watchdog's marker has the value of an adjusted cap.
 	if err := bed.Await(ctx, "a cap that was adjusted twice", func() (bool, error) {
 		now := quota()
@@ -76,20 +81,24 @@ func (d *suite) killDuringCap(ctx context.Context, client *lab.SteadyClient, quo
 	}); err != nil {
 		return err
 	}
+
 	d.Agent.Kill()
 	killed := time.Now()
 	d.Figures.Equal("a neighbor is capped when the agent is killed", bed.Bit(quota() != original), "", 1)
 	if err := bed.Await(ctx, "the cap to end", func() (bool, error) { return quota() == original, nil }); err != nil {
 		return err
 	}
+
 	d.Figures.AtMost("a cap outlasts the agent by", time.Since(killed).Seconds(), "s", (capLease + bed.RollbackLimit).Seconds())
 	if _, err := client.Median(killed); err != nil {
 		return fmt.Errorf("the victim without an agent: %w", err)
 	}
+
 	d.Agent.NoProbe = true
 	if err := d.Agent.Start(ctx); err != nil {
 		return err
 	}
+
 	markers, err := os.ReadDir(bed.StateDir + "/keepers")
 	d.Figures.Equal("the next agent leaves no cap and no watchdog", bed.Bit(len(markers) == 0 && quota() == original), "", 1)
 	return err

@@ -54,11 +54,13 @@ func newController() (*controller, error) {
 	if err := errors.Join(err, cerr); err != nil {
 		return nil, fmt.Errorf("read the controller's certificate: %w", err)
 	}
+
 	agents := x509.NewCertPool()
 	agents.AppendCertsFromPEM(ca)
-	conn, err := grpc.NewClient("passthrough:///"+edge, grpc.WithContextDialer(dialFromControl), grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{
-		MinVersion: tls.VersionTLS13, ServerName: "mooring-agent", RootCAs: agents, Certificates: []tls.Certificate{cert},
-	})))
+	conn, err := grpc.NewClient("passthrough:///"+edge, grpc.WithContextDialer(dialFromControl),
+		grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{
+			MinVersion: tls.VersionTLS13, ServerName: "mooring-agent", RootCAs: agents, Certificates: []tls.Certificate{cert},
+		})))
 	if err != nil {
 		return nil, fmt.Errorf("reach the agent: %w", err)
 	}

@@ -28,17 +28,41 @@ const (
 // of a family at most; the first ones have every class of changes.
 func rounds() [][]bed.Fault {
 	return [][]bed.Fault{
-		{bed.NewFault("net-delay", "delay=100ms", "direction=both"), bed.NewFault("io-error", "operations=write", bed.SpillPath), bed.NewFault("cpu-throttle", "cpu=0.4"), bed.NewFault("disk-delay", "delay=20ms")},
-		{bed.NewFault("net-partition", "peers="+stranger), bed.NewFault("disk-full", bed.SpillPath), bed.NewFault("cpu-burn", "percent=50"), bed.NewFault("custom-command", "command=mark")},
+		{
+			bed.NewFault("net-delay", "delay=100ms", "direction=both"), bed.NewFault("io-error", "operations=write", bed.SpillPath),
+			bed.NewFault("cpu-throttle", "cpu=0.4"), bed.NewFault("disk-delay", "delay=20ms"),
+		},
+		{
+			bed.NewFault("net-partition", "peers="+stranger), bed.NewFault("disk-full", bed.SpillPath),
+			bed.NewFault("cpu-burn", "percent=50"), bed.NewFault("custom-command", "command=mark"),
+		},
 		{bed.NewFault("dns-wrong"), bed.NewFault("memory-pressure", "percent=99")},
-		{bed.NewFault("query-burst", "rate=20"), bed.NewFault("scheduling-delay", "delay=50ms", "every="+stallsEvery.String()), bed.NewFault("net-loss", "percent=50"), bed.NewFault("file-missing", bed.SpillPath)},
-		{bed.NewFault("table-lock", "table=public.pgbench_history"), bed.NewFault("net-duplicate", "percent=50"), bed.NewFault("file-denied", bed.SpillPath)},
-		{bed.NewFault("net-reorder", "percent=25"), bed.NewFault("file-locked", bed.SpillPath), bed.NewFault("disk-throttle", "riops=5000", "wiops=5000")},
-		{bed.NewFault("net-corrupt", "percent=1"), bed.NewFault("descriptor-exhaustion", "percent=0.1", "accept=damage"), bed.NewFault("disk-fill")},
-		{bed.NewFault("net-bandwidth", "rate=10Mi"), bed.NewFault("disk-read-only", "accept=damage"), bed.NewFault("thread-limit", "spare=5")},
+		{
+			bed.NewFault("query-burst", "rate=20"), bed.NewFault("scheduling-delay", "delay=50ms", "every="+stallsEvery.String()),
+			bed.NewFault("net-loss", "percent=50"), bed.NewFault("file-missing", bed.SpillPath),
+		},
+		{
+			bed.NewFault("table-lock", "table=public.pgbench_history"), bed.NewFault("net-duplicate", "percent=50"),
+			bed.NewFault("file-denied", bed.SpillPath),
+		},
+		{
+			bed.NewFault("net-reorder", "percent=25"), bed.NewFault("file-locked", bed.SpillPath),
+			bed.NewFault("disk-throttle", "riops=5000", "wiops=5000"),
+		},
+		{
+			bed.NewFault("net-corrupt", "percent=1"), bed.NewFault("descriptor-exhaustion", "percent=0.1", "accept=damage"),
+			bed.NewFault("disk-fill"),
+		},
+		{
+			bed.NewFault("net-bandwidth", "rate=10Mi"), bed.NewFault("disk-read-only", "accept=damage"),
+			bed.NewFault("thread-limit", "spare=5"),
+		},
 		{bed.NewFault("net-refuse", "percent=50"), bed.NewFault("disk-corruption", "accept=damage", "percent=10")},
 		{bed.NewFault("dns-error"), bed.NewFault("io-hang")},
-		{bed.NewFault("net-reset", "percent=50"), bed.NewFault("connection-flood", "connections=10"), bed.NewFault("process-hang", "process="+hanging)},
+		{
+			bed.NewFault("net-reset", "percent=50"), bed.NewFault("connection-flood", "connections=10"),
+			bed.NewFault("process-hang", "process="+hanging),
+		},
 		{bed.NewFault("net-impair", "delay=50ms", "loss=1"), bed.NewFault("freeze")}, // no other would meet a server that stands still
 		{bed.NewFault("dns-delay", "delay=100ms"), bed.NewFault("clock-skew", "accept=damage", "offset="+ahead.String())},
 		{bed.NewFault("statement-delay", "statement=select ...", "delay=100ms")},
@@ -66,6 +90,7 @@ func (d *suite) rounds() [][]bed.Fault {
 			all[i] = forV1(all[i])
 		}
 	}
+
 	named := func(f bed.Fault) bool { return d.only == "" || slices.Contains(strings.Split(d.only, ","), f.Kind) }
 	if d.alone {
 		for i := range all {
@@ -97,6 +122,7 @@ func (d *suite) checkNarrowed() error {
 			return fmt.Errorf("there is no accident %q: there are %s", name, strings.Join(new(suite).events(), ", "))
 		}
 	}
+
 	for kind := range strings.SplitSeq(d.only, ",") {
 		if len((&suite{Bed: d.Bed, only: kind}).rounds()) == 0 {
 			return fmt.Errorf("no round has a fault %q", kind)
@@ -198,6 +224,7 @@ func (d *suite) trySurvive(ctx context.Context, round []bed.Fault, a accident, c
 			m.measured(a, t)
 			return result, nil
 		}
+
 		d.Logf("%s: %v", a.name, err)
 		idle = nil
 		errors.As(err, &idle)
@@ -221,6 +248,7 @@ func (d *suite) survive(ctx context.Context, round []bed.Fault, a accident) (*tr
 	if err := a.befall(ctx, t); err != nil {
 		return nil, err
 	}
+
 	back := time.Now()
 	if err := t.settle(); err != nil {
 		return nil, err
@@ -232,6 +260,7 @@ func (d *suite) survive(ctx context.Context, round []bed.Fault, a accident) (*tr
 	if err := d.AwaitTraces(t.before, back.Add(bed.RollbackLimit)); err != nil {
 		return nil, err
 	}
+
 	t.clean = time.Since(back)
 	end := t.over.Add(t.withoutServer)
 	t.served, err = d.callers.servedAgain(end, servedWithin+d.backlogTime(round, t))
@@ -241,6 +270,7 @@ func (d *suite) survive(ctx context.Context, round []bed.Fault, a accident) (*tr
 	if err != nil {
 		return nil, err
 	}
+
 	d.Logf("orders replied %.1f s after the end, and the node was seen restored after %.1f s", t.served.Seconds(), t.clean.Seconds())
 	if took := d.Orders.Handshake(); took > bed.HandshakeLimit {
 		return nil, fmt.Errorf("a handshake with orders takes %v after the end", took)
@@ -296,7 +326,8 @@ func (d *suite) begin(ctx context.Context, round []bed.Fault, leased bool) (*tri
 		if again && len(idle) > 0 {
 			return nil, idle
 		}
-		d.Logf("it took %v to begin %d faults, of which %v had no effect yet: once more, with more time", d.beginning, len(round), []string(idle))
+		d.Logf("it took %v to begin %d faults, of which %v had no effect yet: once more, with more time", d.beginning, len(round),
+			[]string(idle))
 	}
 	return nil, errors.New("this machine is too slow to have several faults in force together")
 }
@@ -327,7 +358,8 @@ func (d *suite) ready(ctx context.Context, round []bed.Fault) error {
 	patience := time.Now().Add(time.Minute)
 	for _, f := range round {
 		r := bed.Request("ready-"+f.Kind, f, time.Minute)
-		r.Epoch, r.DryRun = 1, true
+		r.Epoch = 1
+		r.DryRun = true
 		for {
 			_, err := c.Apply(ctx, r, grpc.WaitForReady(true))
 			if err == nil {
@@ -359,14 +391,17 @@ func (d *suite) tryBegin(ctx context.Context, round []bed.Fault, leased bool, du
 	if err != nil {
 		return nil, err
 	}
+
 	signs, err := d.signs(round)
 	if err != nil {
 		return nil, err
 	}
+
 	c, err := newController()
 	if err != nil {
 		return nil, err
 	}
+
 	t := &trial{controller: c, before: before, leased: leased}
 	for _, f := range round {
 		if err := t.start(ctx, f, leased, during); err != nil {
@@ -375,6 +410,7 @@ func (d *suite) tryBegin(ctx context.Context, round []bed.Fault, leased bool, du
 			return nil, fmt.Errorf("begin %s: %w", f.Kind, err)
 		}
 	}
+
 	t.watch = d.watch(ctx, signs, t.over)
 	return t, nil
 }

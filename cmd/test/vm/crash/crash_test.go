@@ -28,17 +28,20 @@ func TestTheCrashSuiteTriesEveryKindOnceOrSaysWhere(t *testing.T) {
 			k, err := chaos.Find(f.Kind)
 			require.NoError(t, err)
 			require.Empty(t, families[k.Family], "%s cannot be in force beside it", f.Kind)
-			require.NoError(t, chaos.Validate(chaos.Spec{UID: "1", Instance: "orders", Kind: f.Kind, Duration: time.Minute, Params: bed.Params(f)}))
+			require.NoError(t,
+				chaos.Validate(chaos.Spec{UID: "1", Instance: "orders", Kind: f.Kind, Duration: time.Minute, Params: bed.Params(f)}))
 			families[k.Family] = f.Kind
 			tried[f.Kind]++
 		}
 	}
+
 	for _, k := range chaos.Kinds() {
 		e, ok := elsewhere[k.Name]
 		if !ok {
 			require.Equal(t, 1, tried[k.Name], k.Name)
 			continue
 		}
+
 		require.Zero(t, tried[k.Name], k.Name)
 		files, err := filepath.Glob(filepath.Join("../../../..", e.dir, "*_test.go"))
 		require.NoError(t, err)
@@ -56,7 +59,8 @@ func TestASuiteThatWouldTryNothingIsRefused(t *testing.T) {
 	require.NoError(t, (&suite{Bed: new(bed.Bed)}).checkNarrowed())
 	require.NoError(t, (&suite{Bed: new(bed.Bed), only: "freeze,io-hang", accident: restart}).checkNarrowed())
 	require.ErrorContains(t, (&suite{Bed: new(bed.Bed), only: "freeze,io-hangs"}).checkNarrowed(), `"io-hangs"`)
-	require.ErrorContains(t, (&suite{Bed: new(bed.Bed), accident: "agent killed,flood"}).checkNarrowed(), "there are node restarted, agent killed, ")
+	require.ErrorContains(t, (&suite{Bed: new(bed.Bed), accident: "agent killed,flood"}).checkNarrowed(),
+		"there are node restarted, agent killed, ")
 	require.Equal(t, []string{"server killed"}, (&suite{Bed: new(bed.Bed), accident: "server killed"}).events())
 }
 

@@ -46,7 +46,8 @@ type sign struct {
 func kindOnThisKernel(name string) (chaos.Kind, error) {
 	k, err := chaos.Find(name)
 	if _, noBTF := os.Stat("/sys/kernel/btf/vmlinux"); noBTF != nil && name == "file-denied" {
-		k.Family, k.Ending = chaos.Disk, chaos.LifetimeBound
+		k.Family = chaos.Disk
+		k.Ending = chaos.LifetimeBound
 	}
 	return k, err
 }
@@ -76,6 +77,7 @@ func (d *suite) shown(kind string) string {
 		_, err := os.Lstat(commandsMark)
 		return strconv.FormatBool(err == nil)
 	}
+
 	if file, ok := guardedFiles()[kind]; ok {
 		return d.Orders.File(file)
 	}
@@ -99,7 +101,8 @@ func (d *suite) met(s *sign) bool {
 		return s.counts(kerneltest.Files, func() { _ = askInside(d.Orders, fileWork(s.Name), answerWithin) }) // which may fail by the fault
 	case s.Family == chaos.Clock:
 		// By the right time this divides by 0.
-		return askInside(d.Orders, fmt.Sprintf("SELECT 1 / (clock_timestamp() > to_timestamp(%d))::int", time.Now().Add(ahead/2).Unix()), answerWithin) == nil
+		return askInside(d.Orders, fmt.Sprintf("SELECT 1 / (clock_timestamp() > to_timestamp(%d))::int", time.Now().Add(ahead/2).Unix()),
+			answerWithin) == nil
 	case s.Ending == chaos.LifetimeBound:
 		return loadRuns()
 	case s.Name == "scheduling-delay":
@@ -145,13 +148,16 @@ func (d *suite) disturb(kind string) {
 		}
 		return
 	}
+
 	switch kind {
 	case "net-refuse", "net-reset", "statement-delay", "statement-error":
 		_ = ask("tcp", net.JoinHostPort(d.Orders.Address, strconv.Itoa(d.Orders.Port)), "SELECT 1", calm) // which may fail by the fault
 		return
 	}
+
 	// An answer of a name server will do for all others: a.'s address is 10.0.0.1.
-	const answer = "\x00\x01\x81\x80\x00\x01\x00\x01\x00\x00\x00\x00" + "\x01a\x00\x00\x01\x00\x01" + "\xc0\x0c\x00\x01\x00\x01\x00\x00\x00\x3c\x00\x04\x0a\x00\x00\x01"
+	const answer = "\x00\x01\x81\x80\x00\x01\x00\x01\x00\x00\x00\x00" + "\x01a\x00\x00\x01\x00\x01" +
+		"\xc0\x0c\x00\x01\x00\x01\x00\x00\x00\x3c\x00\x04\x0a\x00\x00\x01"
 	from := &net.UDPAddr{IP: net.ParseIP(stranger), Port: 53}
 	if c, err := net.DialUDP("udp4", from, &net.UDPAddr{IP: net.ParseIP(d.Orders.Address), Port: 9}); err == nil {
 		_, _ = c.Write([]byte(answer)) // nobody listens there, and what does not arrive is not counted

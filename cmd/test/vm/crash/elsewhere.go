@@ -9,7 +9,9 @@ var elsewhere = map[string]struct{ why, dir, test string }{
 	"service-stop":   {"needs systemd, which starts the service again itself", "agent/system/systemd", "TestSystemdStartsTheServiceAgain"},
 	"process-kill":   {"completes immediately and needs no rollback", "agent/faults/injector", "TestAnInterruptedSignalIsNotSentAgain"},
 	"container-kill": {"completes immediately and needs no rollback", "agent/faults/injector", "TestAnInterruptedSignalIsNotSentAgain"},
-	"pod-kill":       {"needs a cluster, and is over at once", "controller/daemon/integration", "TestAPodIsDeletedOnceWhateverBecomesOfTheController"},
+	"pod-kill": {
+		"needs a cluster, and is over at once", "controller/daemon/integration", "TestAPodIsDeletedOnceWhateverBecomesOfTheController",
+	},
 	"node-isolate":   {"needs a controller, and is net-partition for each database, which is here", "chaos", "TestPlan"},
 	"node-restart":   {"needs a controller, and is what befalls the others here", "cmd/mooring-agent", "TestTheNodeGoesDown"},
 	"node-power-off": {"needs a controller, and a clock that switches the machine on again", "cmd/mooring-agent", "TestTheNodeGoesDown"},

@@ -39,7 +39,8 @@ func main() {
 	flag.Func("rotate", "give each round one column of the matrix, starting with number `N`", s.rotation.set)
 	hostNetwork := flag.Bool("host-network", false, "run the database on the host network, and inject only network faults")
 	bed.Main(func(ctx context.Context, b *bed.Bed) int {
-		s.Bed, b.HostNetwork = b, *hostNetwork
+		s.Bed = b
+		b.HostNetwork = *hostNetwork
 		if s.only == capRound {
 			return b.Report(s.surviveCap(ctx))
 		}
@@ -49,6 +50,7 @@ func main() {
 		if err := s.crash(ctx); err != nil || s.only != "" || s.accident != "" || b.HostNetwork || !s.part.has(0) {
 			return b.Report(err)
 		}
+
 		s.Agent.Kill()
 		return b.Report(s.surviveCap(ctx))
 	})

@@ -19,7 +19,8 @@ const (
 	// slower is how many times the usual p99 the neighbour may have during any one accident,
 	// and slowerInAll during all of one sort: a p99 of few answers on an emulated machine is a
 	// matter of luck.
-	slower, slowerInAll = 6, 3
+	slower      = 6
+	slowerInAll = 3
 )
 
 // matrix is what became of each kind of fault by each accident.
@@ -69,6 +70,7 @@ func (m *matrix) note(round []bed.Fault, event, result string, idle noEffect) {
 	if result != notTried && result != failed {
 		m.well[event] += len(round)
 	}
+
 	for _, f := range round {
 		if event == m.events[0] {
 			m.kinds = append(m.kinds, f.Kind)
@@ -95,6 +97,7 @@ func (m *matrix) measured(a accident, t *trial) {
 			e.deadline = e.deadline.later(end)
 		}
 	}
+
 	s := m.slow[a.name]
 	m.slow[a.name] = slowest{max(s.served, t.served), max(s.clean, t.clean)}
 }
@@ -142,6 +145,7 @@ func (m *matrix) print() {
 		}
 		row(k, end, func(event string) string { return m.came[k][slices.Index(m.events, event)] })
 	}
+
 	after("orders serves again", func(s slowest) time.Duration { return s.served })
 	after("the node is as before", func(s slowest) time.Duration { return s.clean })
 	row("the neighbour", "", func(event string) string {

@@ -41,7 +41,8 @@ func TestTrialThatDidNotRunIsNoPass(t *testing.T) {
 func TestMatrixKeepsTheLatestEndPerKind(t *testing.T) {
 	m := newMatrix(nil)
 	for _, late := range []time.Duration{10, 30, 20} {
-		m.measured(accident{name: "agent killed"}, &trial{ended: map[string]span{"freeze": {late, 50 - late}}, served: 2 * late, clean: 100 - late})
+		m.measured(accident{name: "agent killed"},
+			&trial{ended: map[string]span{"freeze": {late, 50 - late}}, served: 2 * late, clean: 100 - late})
 	}
 	m.measured(accident{name: "connection cut", leased: true}, &trial{ended: map[string]span{"freeze": {60, 70}}})
 	require.Equal(t, ending{deadline: span{30, 40}, lease: span{60, 70}}, *m.ends["freeze"])

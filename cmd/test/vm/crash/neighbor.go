@@ -89,9 +89,11 @@ func startClient(ctx context.Context, cmd *exec.Cmd, question string) (*client, 
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start a client: %w", err)
 	}
+
 	if err := unix.Setpriority(unix.PRIO_PROCESS, cmd.Process.Pid, -20); err != nil {
 		return nil, fmt.Errorf("put a client first: %w", err)
 	}
+
 	c := &client{done: make(chan struct{})}
 	ctx, c.stop = context.WithCancel(ctx)
 	go func() {
@@ -119,6 +121,7 @@ func (c *client) ask(ctx context.Context, in io.Writer, out io.Reader, question 
 		if !lines.Scan() || lines.Text() != strconv.Itoa(n) {
 			return fmt.Errorf("asked for %d, got %q", n, lines.Text())
 		}
+
 		took := time.Since(due)
 		c.mu.Lock()
 		c.answers = append(c.answers, answer{due, took})
@@ -165,7 +168,9 @@ func (c *witnesses) since(from time.Time) (noticed, error) {
 }
 
 func (n noticed) with(other noticed) noticed {
-	n.neighbour, n.machine, n.due = append(slices.Clone(n.neighbour), other.neighbour...), append(slices.Clone(n.machine), other.machine...), n.due+other.due
+	n.neighbour = append(slices.Clone(n.neighbour), other.neighbour...)
+	n.machine = append(slices.Clone(n.machine), other.machine...)
+	n.due = n.due + other.due
 	slices.Sort(n.neighbour)
 	slices.Sort(n.machine)
 	return n
@@ -181,5 +186,6 @@ func (n noticed) slower(usual time.Duration) float64 {
 }
 
 func (n noticed) String() string {
-	return fmt.Sprintf("the neighbour has %.1f %% of %.0f answers, p99 %.1f ms; an echo has a p99 of %.1f ms", 100*n.share(), n.due, bed.Millis(n.neighbour.P99()), bed.Millis(n.machine.P99()))
+	return fmt.Sprintf("the neighbour has %.1f %% of %.0f answers, p99 %.1f ms; an echo has a p99 of %.1f ms", 100*n.share(), n.due,
+		bed.Millis(n.neighbour.P99()), bed.Millis(n.machine.P99()))
 }

@@ -39,6 +39,7 @@ func readRestarts() (*reboots, error) {
 	if errors.Is(err, os.ErrNotExist) {
 		return &reboots{}, nil
 	}
+
 	r := &reboots{}
 	if err == nil {
 		err = json.Unmarshal(b, r)
@@ -56,7 +57,8 @@ func (d *suite) surviveRestarts(ctx context.Context) error {
 	r := d.restarts
 	if r.happened() {
 		result := "ok"
-		if err := errors.Join(d.CheckRestored(ctx, r.Before, r.UIDs), d.CheckNeighbor(ctx), d.CheckData(ctx), d.nothingLost(ctx)); err != nil {
+		if err := errors.Join(d.CheckRestored(ctx, r.Before, r.UIDs), d.CheckNeighbor(ctx), d.CheckData(ctx),
+			d.nothingLost(ctx)); err != nil {
 			result = failed
 			d.Logf("after a restart: %v", err)
 		}
@@ -96,19 +98,24 @@ func (d *suite) restartDuring(ctx context.Context, round []bed.Fault) error {
 		return err
 	}
 	defer t.close()
-	d.restarts.Before, d.restarts.UIDs, d.restarts.Rows = t.before, t.uids(), d.callers.confirmed()
+	d.restarts.Before = t.before
+	d.restarts.UIDs = t.uids()
+	d.restarts.Rows = d.callers.confirmed()
 	b, err := json.Marshal(d.restarts)
 	if err != nil {
 		return fmt.Errorf("note how far the suite is: %w", err)
 	}
+
 	f, err := os.Create(restartsFile)
 	if err != nil {
 		return fmt.Errorf("note how far the suite is: %w", err)
 	}
+
 	_, err = f.Write(b)
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("note how far the suite is: %w", err)
 	}
+
 	d.Logf("the machine restarts while there is %v", d.restarts.UIDs)
 	return fmt.Errorf("restart the machine: %w", unix.Reboot(unix.LINUX_REBOOT_CMD_RESTART))
 }

@@ -42,7 +42,10 @@ func (d *suite) setUp(ctx context.Context) (err error) {
 		return err
 	}
 
-	d.OnVolume, d.Fsync, d.KeepData, d.MoreEffects = true, true, d.restarts.happened(), volumeAndCommandEffects
+	d.OnVolume = true
+	d.Fsync = true
+	d.KeepData = d.restarts.happened()
+	d.MoreEffects = volumeAndCommandEffects
 	if err := d.StartDatabases(ctx); err != nil {
 		return err
 	}
@@ -51,7 +54,8 @@ func (d *suite) setUp(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	d.Agent.Cgroup, d.Agent.NoProbe = kerneltest.CgroupDir("agent"), true
+	d.Agent.Cgroup = kerneltest.CgroupDir("agent")
+	d.Agent.NoProbe = true
 	return d.Agent.Start(ctx)
 }
 
@@ -66,7 +70,8 @@ func volumeAndCommandEffects() ([]string, error) {
 func (d *suite) prepareCrash(ctx context.Context) ([]string, error) {
 	for name, text := range map[string]string{
 		bed.ProbeLogins: `{"/demo/orders": {"username": "mooring", "password": "no matter", "read": "1s", "write": "off"}}`,
-		commandsFile:    fmt.Sprintf(`[{"name": "mark", "start": ["/usr/bin/touch", %[1]q], "revert": ["/usr/bin/rm", "-f", %[1]q]}]`, commandsMark),
+		commandsFile: fmt.Sprintf(`[{"name": "mark", "start": ["/usr/bin/touch", %[1]q], "revert": ["/usr/bin/rm", "-f", %[1]q]}]`,
+			commandsMark),
 	} {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 			return nil, fmt.Errorf("write what the agent may use: %w", err)
@@ -109,6 +114,7 @@ func (d *suite) loadCrashData(ctx context.Context) error {
 	if err := d.checksums(ctx, "--enable"); err != nil {
 		return err
 	}
-	_, err := d.Orders.Query(ctx, "CREATE ROLE mooring LOGIN CONNECTION LIMIT 5; GRANT pg_read_all_stats TO mooring; GRANT UPDATE ON pgbench_history TO mooring")
+	_, err := d.Orders.Query(ctx,
+		"CREATE ROLE mooring LOGIN CONNECTION LIMIT 5; GRANT pg_read_all_stats TO mooring; GRANT UPDATE ON pgbench_history TO mooring")
 	return err
 }

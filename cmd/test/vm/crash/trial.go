@@ -56,10 +56,12 @@ func (t *trial) start(ctx context.Context, f bed.Fault, leased bool, during time
 		t.over = time.Now().Add(during)
 	}
 	if leased {
-		r.GetFault().Lease, r.GetFault().Duration = durationpb.New(during), durationpb.New(min(4*time.Minute, longest(f.Kind)))
+		r.GetFault().Lease = durationpb.New(during)
+		r.GetFault().Duration = durationpb.New(min(4*time.Minute, longest(f.Kind)))
 	} else {
 		r.GetFault().NotAfter = timestamppb.New(t.over)
 	}
+
 	_, err := t.controller.Apply(ctx, r, grpc.WaitForReady(true))
 	if err == nil {
 		t.asked = append(t.asked, r)
@@ -85,10 +87,12 @@ func (d *suite) idle(ctx context.Context, t *trial) (noEffect, error) {
 		if err != nil {
 			return nil, fmt.Errorf("ask what the faults do: %w", err)
 		}
+
 		counted := map[string]uint64{}
 		for _, f := range status.GetFaults() {
 			counted[f.GetUid()] = f.GetHits()
 		}
+
 		var idle noEffect
 		for _, r := range t.asked {
 			kind := r.GetFault().GetKind()
@@ -157,11 +161,13 @@ func (t *trial) settle() error {
 	if t.ended != nil {
 		return nil // it was waited for already
 	}
+
 	t.watch.expect(t.over)
 	// It may be long after the end by now, and a fault that is still met is waited for all the same.
 	for time.Since(t.lastMet()) < calm && time.Since(t.over) < bed.RollbackLimit+calm {
 		time.Sleep(10 * time.Millisecond)
 	}
+
 	t.watch.end()
 	t.ended = map[string]span{}
 	var errs []error

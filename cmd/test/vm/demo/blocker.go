@@ -23,7 +23,8 @@ import (
 const (
 	blockerName = "settlement"
 	// minBlocked is long enough for the wait to fill a step of the chart.
-	minBlocked, diagnosedWindow = 25 * time.Second, 2 * time.Minute
+	minBlocked      = 25 * time.Second
+	diagnosedWindow = 2 * time.Minute
 )
 
 // blockage is an open transaction on the row that all of pgbench's clients update.
@@ -69,15 +70,18 @@ func (d *demo) diagnoseBlocker(ctx context.Context) (string, error) {
 	if lacksFunctionHooks() {
 		how = "with a login, which this kernel needs"
 	}
+
 	time.Sleep(minBlocked - time.Since(d.blocked.since))
 	reply, blocker, err := d.awaitBlocker(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	d.Figures.Equal("the blocker's process ID, compared with pg_stat_activity", float64(blocker.GetId()), "", d.blocked.pid)
 	if err := errors.Join(d.exportPage(reply), d.Show(ctx, "sessions", d.Orders.Name), d.blocked.release()); err != nil {
 		return "", err
 	}
+
 	_, err = d.blocked.clients.Wait()
 	return fmt.Sprintf("found the blocker %q %s; open %s", blocker.GetApplication(), how, d.pageFile), err
 }
@@ -89,6 +93,7 @@ func (d *demo) lockBranch(ctx context.Context) (release func() error, _ error) {
 	if err != nil {
 		return nil, err
 	}
+
 	psql.Env = append(psql.Env, "PGAPPNAME="+blockerName)
 	input, err := psql.StdinPipe()
 	if err != nil {
@@ -97,6 +102,7 @@ func (d *demo) lockBranch(ctx context.Context) (release func() error, _ error) {
 	if err := psql.Start(); err != nil {
 		return nil, fmt.Errorf("start psql: %w", err)
 	}
+
 	_, err = io.WriteString(input, "BEGIN;\nUPDATE pgbench_branches SET bbalance = 0;\n")
 	return func() error { return errors.Join(input.Close(), psql.Wait()) }, err
 }
@@ -107,6 +113,7 @@ func (d *demo) awaitBlocker(ctx context.Context) (reply *agentpb.DiagnoseReply, 
 	if err != nil {
 		return nil, nil, err
 	}
+
 	r := &agentpb.DiagnoseRequest{
 		Namespace: in.GetNamespace(), Pod: in.GetPod(), Instance: in.GetId(), Since: durationpb.New(diagnosedWindow), Detail: true,
 	}
@@ -129,7 +136,8 @@ func (d *demo) exportPage(reply *agentpb.DiagnoseReply) error {
 	server.Diagnosis.Value = reply
 	period := &query.PodPeriod{Instance: query.InstanceState{Pod: server.Name}, Reply: query.Reply{Instances: []query.Instance{server}}}
 	var html bytes.Buffer
-	from, to := reply.GetExplain().GetFrom().AsTime(), reply.GetExplain().GetTo().AsTime()
+	from := reply.GetExplain().GetFrom().AsTime()
+	to := reply.GetExplain().GetTo().AsTime()
 	if err := page.Export(&html, from, to, time.Now(), period); err != nil {
 		return err
 	}

@@ -31,10 +31,14 @@ func (d *demo) diskStep() tourStep {
 // denyFiles injects the one file fault that needs no hooks, and checks that the others are rejected.
 func (d *demo) denyFiles(ctx context.Context) (string, error) {
 	// The two databases share a mount, on which this kernel can deny only single files.
-	const uid, read = "denied-orders", "SELECT pg_read_file('PG_VERSION')"
+	const (
+		uid  = "denied-orders"
+		read = "SELECT pg_read_file('PG_VERSION')"
+	)
 	if _, err := d.startFault(ctx, uid, "file-denied", d.Orders, "5m", "path=PG_VERSION", "accept=damage"); err != nil {
 		return "", err
 	}
+
 	_, err := d.Orders.Query(ctx, read)
 	d.Logf("orders: %v", err)
 	d.Figures.Equal("a statement of orders failed with EPERM", bed.Bit(strings.Contains(fmt.Sprint(err), "not permitted")), "", 1)
@@ -44,6 +48,7 @@ func (d *demo) denyFiles(ctx context.Context) (string, error) {
 	if _, err := d.ended(ctx, uid, "stopped", d.Orders); err != nil {
 		return "", err
 	}
+
 	_, err = d.Orders.Query(ctx, read)
 	d.Figures.Equal("orders opens the file after the fault", bed.Bit(err == nil), "", 1)
 	rejections, err := d.rejectFileFaults(ctx)
@@ -56,28 +61,34 @@ func (d *demo) rejectFileFaults(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	rejected := 0
 	for _, kind := range chaos.Kinds() {
 		if kind.Tier() != chaos.Hooks {
 			continue
 		}
+
 		args := []string{"fault", "start", kind.Name, d.Orders.Name, "--duration", "10s"}
 		for _, p := range fileFaultParams[kind.Name] {
 			args = append(args, "--set", p)
 		}
+
 		_, err := d.Agent.Ctl(ctx, args...)
 		d.Logf("%v", err)
 		explained := err != nil && strings.Contains(err.Error(), reason)
 		d.Figures.Equal(kind.Name+" rejected with the reason", bed.Bit(explained), "", 1)
 		rejected++
 	}
+
 	if err := d.Agent.Refresh(ctx); err != nil {
 		return "", err
 	}
+
 	after, err := d.Agent.Status(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	d.Figures.Equal("rejected faults that started", float64(len(after.GetFaults())-len(before.GetFaults())), "", 0)
 	_, err = d.Orders.Query(ctx, bed.SpillSQL)
 	return fmt.Sprintf("%d kinds rejected: the kernel %s", rejected, reason), err

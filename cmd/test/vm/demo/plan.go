@@ -30,6 +30,7 @@ func (d *demo) adviseIndex(ctx context.Context) (string, error) {
 	if _, err := d.Ledger.Query(ctx, unindexed); err != nil {
 		return "", err
 	}
+
 	var digest string
 	if err := d.awaitLedger(ctx, "the statement's digest", func(in *agentpb.Instance) bool {
 		for _, x := range in.GetDigests() {
@@ -41,10 +42,12 @@ func (d *demo) adviseIndex(ctx context.Context) (string, error) {
 	}); err != nil {
 		return "", err
 	}
+
 	out, err := d.ShowOutput(ctx, "query-plan", d.Ledger.Name, digest)
 	if err != nil {
 		return "", err
 	}
+
 	d.Figures.Equal("the plan scans the table", bed.Bit(strings.Contains(out, "Full table scan on sbtest1")), "", 1)
 	d.Figures.Equal("the advice is an index on the filtered column", bed.Bit(strings.Contains(out, "_idx` (`pad`)")), "", 1)
 	d.Figures.Equal("the plan shows the statement's value", bed.Bit(strings.Contains(out, unindexedValue)), "", 0)

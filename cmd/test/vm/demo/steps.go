@@ -37,6 +37,7 @@ func (d *demo) find(ctx context.Context) (string, error) {
 	if err := d.Show(ctx, "instances"); err != nil {
 		return "", err
 	}
+
 	found := 0
 	for name, engine := range map[string]string{"orders": "postgresql", "ledger": "mariadb"} {
 		in, err := d.Agent.Instance(ctx, name)
@@ -47,6 +48,7 @@ func (d *demo) find(ctx context.Context) (string, error) {
 			found++
 		}
 	}
+
 	d.Figures.Equal("databases found, each with its engine", float64(found), "", databases)
 	return fmt.Sprintf("found %d databases without configuration", found), nil
 }
@@ -59,6 +61,7 @@ func (d *demo) start(ctx context.Context) error {
 	if err := starting.Wait(); err != nil {
 		return err
 	}
+
 	d.Logf("agent started, pid %d", d.Agent.PID())
 	return bed.Await(ctx, "the discovery of both databases", func() (bool, error) {
 		status, err := bed.Call(ctx, agentpb.AgentClient.Status, &agentpb.StatusRequest{})
@@ -82,6 +85,7 @@ func (d *demo) count(ctx context.Context) (string, error) {
 	if err := d.Agent.Refresh(ctx); err != nil {
 		return "", err
 	}
+
 	var postgres, mariadb, mariadbOwn float64
 	var counting errgroup.Group
 	counting.Go(func() error {
@@ -101,6 +105,7 @@ func (d *demo) count(ctx context.Context) (string, error) {
 	if err := counting.Wait(); err != nil {
 		return "", err
 	}
+
 	// Only one goroutine at a time may record figures.
 	d.Figures.Equal("statements of sysbench read-write beyond MariaDB's own count", mariadb-mariadbOwn, "", 0)
 	result := fmt.Sprintf("%v PostgreSQL and %v MariaDB statements counted exactly", postgres, mariadb)
@@ -111,7 +116,8 @@ func (d *demo) count(ctx context.Context) (string, error) {
 // repeated BEGIN and END in the prepared protocol.
 func (d *demo) countPostgres(ctx context.Context, mode string) (float64, error) {
 	const transactions = 100
-	before, txns := d.operations(ctx, d.Orders), d.operation(ctx, d.Orders, "txn")
+	before := d.operations(ctx, d.Orders)
+	txns := d.operation(ctx, d.Orders, "txn")
 	prepares := d.operation(ctx, d.Orders, "prepare")
 	if _, err := d.Orders.Query(ctx, "SELECT pg_stat_statements_reset()"); err != nil {
 		return 0, err
@@ -119,10 +125,12 @@ func (d *demo) countPostgres(ctx context.Context, mode string) (float64, error) 
 	if out, err := d.RunClient(ctx, "pgbench", d.Orders, "-n", "-M", mode, "-c", "2", "-t", strconv.Itoa(transactions/2)); err != nil {
 		return 0, fmt.Errorf("pgbench: %w: %s", err, out)
 	}
+
 	own, err := d.QueryNumber(ctx, d.Orders, "SELECT sum(calls) FROM pg_stat_statements WHERE query NOT IN ('BEGIN', 'END')")
 	if err = errors.Join(err, d.Agent.Refresh(ctx)); err != nil {
 		return 0, err
 	}
+
 	txns = d.operation(ctx, d.Orders, "txn") - txns
 	prepares = d.operation(ctx, d.Orders, "prepare") - prepares
 	seen := d.operations(ctx, d.Orders) - before - txns - prepares - 1
@@ -140,13 +148,16 @@ func (d *demo) countMariaDB(ctx context.Context) (seen, own float64, _ error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	if out, err := d.RunClient(ctx, "sysbench", d.Ledger, "--threads=2", "--events=100", "--time=0", "--db-ps-mode=disable", "--table-size=2000", "oltp_read_write", "run"); err != nil {
+	if out, err := d.RunClient(ctx, "sysbench", d.Ledger, "--threads=2", "--events=100", "--time=0", "--db-ps-mode=disable",
+		"--table-size=2000", "oltp_read_write", "run"); err != nil {
 		return 0, 0, fmt.Errorf("sysbench: %w: %s", err, out)
 	}
+
 	last, err := d.QueryNumber(ctx, d.Ledger, commands)
 	if err = errors.Join(err, d.Agent.Refresh(ctx)); err != nil {
 		return 0, 0, err
 	}
+
 	seen = d.operations(ctx, d.Ledger) - before - 1
 	d.Logf("sysbench: MariaDB counted %v statements, Mooring %v", last-first, seen)
 	return seen, last - first, nil
@@ -176,6 +187,7 @@ func (d *demo) pin(ctx context.Context) (string, error) {
 	if err = errors.Join(err, d.Agent.Refresh(ctx)); err != nil {
 		return "", err
 	}
+
 	lowest := 1.0
 	for node, db := range byNode {
 		d.Figures.Equal(db.Name+" may use NUMA nodes", bed.Float(db.MemoryNodes()), "", float64(node))
@@ -197,7 +209,8 @@ func (d *demo) resize(ctx context.Context) (string, error) {
 	err := d.WhileLoaded(ctx, "the resizes", func() error {
 		for _, s := range []struct{ millicores, mib float64 }{{1000, 768}, {500, 384}} {
 			time.Sleep(2 * time.Second) // for the clients to work at the current size
-			cpu, memory := fmt.Sprintf("%vm", s.millicores), fmt.Sprintf("%vMi", s.mib)
+			cpu := fmt.Sprintf("%vm", s.millicores)
+			memory := fmt.Sprintf("%vMi", s.mib)
 			if err := d.Show(ctx, "resize", "orders", "--cpu", cpu, "--memory", memory, "--at-once"); err != nil {
 				return err
 			}
@@ -210,6 +223,7 @@ func (d *demo) resize(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	d.Figures.Equal("orders restarts while resized", bed.Restarts(started, d.Orders.StartTime()), "", 0)
 	d.Figures.Equal("orders processes killed for memory", d.Orders.OOMKills(), "", 0)
 	return "CPU and memory doubled and halved without a restart", nil

@@ -96,7 +96,8 @@ func (d *demo) delayNetwork(ctx context.Context) (string, error) {
 		if err != nil {
 			return err
 		}
-		slow, neighbor = d.Ledger.Handshake(), fastestHandshake(d.Orders)
+		slow = d.Ledger.Handshake()
+		neighbor = fastestHandshake(d.Orders)
 		d.Logf("a TCP handshake takes %.0fms with ledger and %.1fms with orders", bed.Millis(slow), bed.Millis(neighbor))
 		time.Sleep(time.Until(deadline) / 2)
 		return nil
@@ -104,11 +105,13 @@ func (d *demo) delayNetwork(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	d.Figures.AtLeast("ledger handshake during the delay", bed.Millis(slow), "ms", bed.Millis(injectedDelay))
 	d.Figures.AtMost("orders handshake meanwhile", bed.Millis(neighbor), "ms", bed.Millis(injectedDelay)-1)
 	if _, err := d.ended(ctx, "slow-ledger", "deadline", d.Ledger); err != nil {
 		return "", err
 	}
+
 	d.Figures.AtMost("ledger handshake after the delay", bed.Millis(fastestHandshake(d.Ledger)), "ms", bed.Millis(injectedDelay)-1)
 	return fmt.Sprintf("handshake %.0fms with the target, %.1fms with its neighbor", bed.Millis(slow), bed.Millis(neighbor)), nil
 }
@@ -120,11 +123,13 @@ func (d *demo) failWrites(ctx context.Context) (string, error) {
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return "", fmt.Errorf("before the fault: %w", err)
 	}
+
 	started := d.Orders.StartTime()
 	deadline, err := d.startFault(ctx, "broken-orders", "io-error", d.Orders, "15s", "operations=write", "accept=damage")
 	if err != nil {
 		return "", err
 	}
+
 	failed := false
 	for !failed && time.Now().Before(deadline) {
 		if _, err := d.Orders.Query(ctx, bed.SpillSQL); err != nil {
@@ -132,10 +137,12 @@ func (d *demo) failWrites(ctx context.Context) (string, error) {
 			failed = strings.Contains(err.Error(), "Input/output error")
 		}
 	}
+
 	d.Figures.Equal("a statement of orders failed with EIO", bed.Bit(failed), "", 1)
 	if _, err := d.Ledger.Query(ctx, "INSERT INTO sbtest.entry VALUES (1); FLUSH TABLES sbtest.entry"); err != nil {
 		return "", fmt.Errorf("ledger cannot write to the same disk: %w", err)
 	}
+
 	d.Logf("ledger still writes to the same disk")
 	// The deadline was converted from the boot clock, hence the margin.
 	time.Sleep(time.Until(deadline.Add(100 * time.Millisecond)))
@@ -146,6 +153,7 @@ func (d *demo) failWrites(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	d.Figures.AtLeast("writes that the kernel failed", float64(f.GetHits()), "", 1)
 	return "EIO for the target only; it wrote again at the deadline", nil
 }
@@ -156,10 +164,12 @@ func (d *demo) killInDelay(ctx context.Context) (string, error) {
 	if _, err := d.startFault(ctx, "orphan", "net-delay", d.Ledger, "5m", "delay="+injectedDelay.String()); err != nil {
 		return "", err
 	}
+
 	delayed, err := delayedPackets(ctx, d.Ledger)
 	if err != nil {
 		return "", err
 	}
+
 	d.Figures.AtLeast("packets delayed before the kill", delayed, "", 1)
 	d.Agent.Kill()
 	d.Logf("agent killed with SIGKILL")
@@ -169,6 +179,7 @@ func (d *demo) killInDelay(ctx context.Context) (string, error) {
 	if err := errors.Join(err1, err2); err != nil {
 		return "", err
 	}
+
 	d.Logf("%v later, the kernel delays %v packets of a new connection", kernelLease, delayed)
 	d.Figures.AtLeast("qdiscs that outlived the agent", float64(len(left)), "", 1)
 	d.Figures.Equal("packets delayed after the lease, no agent", delayed, "", 0)
@@ -177,6 +188,7 @@ func (d *demo) killInDelay(ctx context.Context) (string, error) {
 	if err := d.Agent.Start(ctx); err != nil {
 		return "", err
 	}
+
 	d.Logf("agent restarted")
 	_, err = d.ended(ctx, "orphan", "recovered", d.Ledger)
 	return fmt.Sprintf("the kernel ended the delay within %v", kernelLease), err

@@ -63,10 +63,12 @@ func (t *tour) run(ctx context.Context) error {
 		row := summaryRow{topic: step.topic, result: result, ok: err == nil}
 		for _, check := range t.checks.All()[earlier:] {
 			if !check.OK {
-				row.ok, row.result = false, fmt.Sprintf("%s: %v, want %s", check.Name, check.Value, check.Goal)
+				row.ok = false
+				row.result = fmt.Sprintf("%s: %v, want %s", check.Name, check.Value, check.Goal)
 				fmt.Fprintln(t.out, "FAILED:", row.result)
 			}
 		}
+
 		if err != nil {
 			t.rows = append(t.rows, summaryRow{topic: step.topic, result: "stopped by an error"})
 			return fmt.Errorf("%s: %w", step.title, err)
@@ -100,15 +102,18 @@ func (t *tour) summarize(elapsed time.Duration) bool {
 	for _, row := range t.rows {
 		status := "ok"
 		if !row.ok {
-			status, passed = "FAILED", false
+			status = "FAILED"
+			passed = false
 		}
 		fmt.Fprintf(table, "  %s\t%s\t%s\n", status, row.topic, row.result)
 	}
+
 	table.Flush()
 	if !passed {
 		fmt.Fprintln(t.out, "\nThe demo failed. The output above has the details.")
 		return false
 	}
+
 	fmt.Fprintf(t.out, "\nAll %d checks passed in %v, on an emulated CPU.\n", len(t.checks.All()), elapsed.Round(time.Second))
 	fmt.Fprintln(t.out, "Next: docs/getting-started.md installs Mooring on a cluster.")
 	return true
@@ -126,6 +131,7 @@ func (d *demo) finishTour(err error) int {
 		}
 		fmt.Println("demo:", err)
 	}
+
 	if !d.tour.summarize(time.Since(d.Start)) || err != nil {
 		return 1
 	}

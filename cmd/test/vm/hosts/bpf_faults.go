@@ -18,14 +18,18 @@ var pingReply = regexp.MustCompile(`icmp_seq=(\d+) ttl=\d+ time=([\d.]+) ms`)
 func (s *suite) ping(options string) (order, times []float64) {
 	out, _ := bed.Output("sh", "-c", "ping -n -i 0.02 -W 2 "+options+" "+s.Orders.Address+" || true") // empty if ping fails
 	for _, m := range pingReply.FindAllStringSubmatch(out, -1) {
-		order, times = append(order, bed.Float(m[1])), append(times, bed.Float(m[2]))
+		order = append(order, bed.Float(m[1]))
+		times = append(times, bed.Float(m[2]))
 	}
 	return order, times
 }
 
 // injectWithBPF injects the faults whose programs have a build for Linux 4.19.
 func (s *suite) injectWithBPF(ctx context.Context) error {
-	const pings, skew = 20, 10 * time.Minute
+	const (
+		pings = 20
+		skew  = 10 * time.Minute
+	)
 	replies := func() []float64 { order, _ := s.ping(fmt.Sprint("-c ", pings)); return order }
 	slowerThan := func(millis float64, options string) func() bool {
 		return func() bool {

@@ -54,7 +54,10 @@ func (s *suite) injectWithoutBPF(ctx context.Context) error {
 		{bed.NewFault("custom-command", "command=mark"), func() bool { _, err := os.Stat(commandMark); return err == nil }},
 		{bed.NewFault("table-lock", "table=public.items"), holds("SELECT true FROM pg_locks WHERE relation = 'items'::regclass")},
 		{bed.NewFault("query-burst", "rate=5", "sessions=3"), holds("SELECT count(*) > 2 FROM pg_stat_activity WHERE usename = 'mooring'")},
-		{bed.NewFault("connection-flood", "connections=10"), func() bool { return len(strings.Fields(s.Orders.File("cgroup.procs"))) > 14 }},
+		{
+			bed.NewFault("connection-flood", "connections=10"),
+			func() bool { return len(strings.Fields(s.Orders.File("cgroup.procs"))) > 14 },
+		},
 		{bed.NewFault("cpu-burn", "percent=20"), loadRuns},
 		{bed.NewFault("io-hang"), func() bool { return shell("timeout 3 psql -U postgres -c '' -h "+s.Orders.Address) != nil }},
 	}...)
@@ -101,6 +104,7 @@ func (s *suite) start(ctx context.Context, f bed.Fault) error {
 	if err != nil {
 		return err
 	}
+
 	s.Logf("injecting %s", f.Kind)
 	for range 20 {
 		if _, err = s.client.Apply(ctx, s.request(f.Kind, f, min(kind.MaxDuration, 5*time.Minute))); !bed.Rejected(err) {

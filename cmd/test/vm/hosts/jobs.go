@@ -80,10 +80,13 @@ func (s *suite) pin(ctx context.Context) error {
 }
 
 func (s *suite) resize(ctx context.Context) error {
-	cpu, memory := "cpu.max", "memory.max"
+	cpu := "cpu.max"
+	memory := "memory.max"
 	if kerneltest.CgroupV1() {
-		cpu, memory = "cpu.cfs_quota_us", "memory.limit_in_bytes"
+		cpu = "cpu.cfs_quota_us"
+		memory = "memory.limit_in_bytes"
 	}
+
 	for _, size := range [][2]int64{{1000, 512 << 20}, {900, 448 << 20}} {
 		err := s.Show(ctx, "resize", s.instance, "--at-once", fmt.Sprintf("--cpu=%dm", size[0]), fmt.Sprintf("--memory=%dMi", size[1]>>20))
 		if err := errors.Join(err, s.Agent.Refresh(ctx)); err != nil {
@@ -92,6 +95,7 @@ func (s *suite) resize(ctx context.Context) error {
 		s.Figures.Equal(cpu, bed.Float(strings.Fields(s.Orders.File(cpu))[0]), "", float64(100*size[0]))
 		s.Figures.Equal(memory, bed.Float(s.Orders.File(memory)), "", float64(size[1]))
 	}
+
 	s.check("the pin survives resizes", len(s.Orders.File("cpuset.mems")) == 1)
 	return nil
 }

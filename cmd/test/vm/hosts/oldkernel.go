@@ -108,6 +108,7 @@ func (s *suite) startPod(ctx context.Context, pod bed.Pod) error {
 	if err != nil {
 		return err
 	}
+
 	const netns = "--net=/run/netns/orders"
 	sandbox := exec.Command("nsenter", netns, "sleep", "inf")
 	server := exec.Command("nsenter", netns, "redis-server", "--dir", "/scratch/orders")
@@ -118,10 +119,12 @@ func (s *suite) startPod(ctx context.Context, pod bed.Pod) error {
 	); err != nil {
 		return err
 	}
+
 	policy := &agentpb.Policy{Digest: "1", Instances: []*agentpb.Declared{pod.Declared("redis")}}
 	if _, err := s.client.Apply(ctx, &agentpb.ApplyRequest{Desired: &agentpb.ApplyRequest_Policy{Policy: policy}}); err != nil {
 		return err
 	}
+
 	s.instance = pod.Namespace + "/" + pod.Name + "/main"
 	return s.discover(ctx)
 }
@@ -131,6 +134,7 @@ func (s *suite) injectIntoPod(ctx context.Context) error {
 	if err := s.startPod(ctx, pod); err != nil {
 		return err
 	}
+
 	filled := func() bool { return bed.Float(pod.File("", "memory.usage_in_bytes")) > 50<<20 }
 	if err := errors.Join(
 		s.inject(ctx, trial{bed.NewFault("memory-load"), filled}), s.start(ctx, bed.NewFault("port-occupied")),
@@ -138,6 +142,7 @@ func (s *suite) injectIntoPod(ctx context.Context) error {
 	); err != nil {
 		return err
 	}
+
 	return await(ctx, "the load to take the port of the killed container", func() bool {
 		return pod.File("main", "cgroup.procs") == "" && shell("ss -N orders -ltn | grep :6379") == nil
 	})
@@ -153,6 +158,7 @@ func (s *suite) checkRejections(ctx context.Context) error {
 		if kind.WholeNode() || !slices.Contains(needBPF, kind.Needs) {
 			continue
 		}
+
 		capability := all[kind.Needs]
 		if capability.GetOk() && slices.Contains(needPayload, kind.Name) {
 			capability = all["net-payload"]
@@ -160,12 +166,14 @@ func (s *suite) checkRejections(ctx context.Context) error {
 		if capability.GetOk() && !s.withoutBPF {
 			continue
 		}
+
 		f := bed.NewFault(kind.Name)
 		for _, p := range kind.Params {
 			if p.Required || p.Usual || p.Name == "accept" { // so that only the kernel can be the reason
 				f.Set = append(f.Set, p.Name+"="+p.Example)
 			}
 		}
+
 		request := s.request("rejected-"+kind.Name, f, 10*time.Second)
 		request.DryRun = true
 		_, rejection := s.client.Apply(ctx, request)

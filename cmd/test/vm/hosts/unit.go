@@ -55,12 +55,14 @@ func (s *suite) startService(ctx context.Context) error {
 	if err := errors.Join(s.MakeVolume(), bed.JoinNetns(ctx, "orders", "veth-orders", 1)); err != nil {
 		return err
 	}
+
 	server, err := dbserver.StartPostgres(ctx, dbserver.Options{
 		Dir: "/scratch/orders/data", Address: "10.77.1.2", Port: 5432, Netns: "/run/netns/orders",
 	})
 	if err != nil {
 		return err
 	}
+
 	s.Orders = &bed.Database{Server: server, Name: "orders", CgroupDir: kerneltest.CgroupDir("system.slice/orders.service")}
 	return errors.Join(server.Stop(), os.WriteFile("/etc/systemd/system/orders.service", []byte(ordersUnit), 0o644),
 		shell("systemctl start orders"))

@@ -59,25 +59,31 @@ func (s *soak) kills(ctx context.Context, times int) (err error) {
 	if _, err := s.nextAgent(ctx, append(slices.Clone(usual), "--probe", "off")); err != nil {
 		return err
 	}
+
 	all, err := s.callsOfAResize(ctx, calls)
 	if err != nil {
 		return err
 	}
+
 	s.Logf("three of four sizes are in force after %d system calls of the agent", all)
 	var e endings
 	for n := 1; n <= times; n++ {
 		// Most of them come before anything is on record, so that every second agent dies later.
-		since, at := int64(kerneltest.AnyCall), 1+rand.Uint64N(all)
+		since := int64(kerneltest.AnyCall)
+		at := 1 + rand.Uint64N(all)
 		if n%2 == 0 {
-			since, at = unix.SYS_FSYNC, 1+rand.Uint64N(recorded)
+			since = unix.SYS_FSYNC
+			at = 1 + rand.Uint64N(recorded)
 		}
 		if err := s.killOnce(ctx, calls, since, at, &e); err != nil {
 			return err
 		}
+
 		if n%20 == 0 || n == times {
 			s.Logf("%d kills: %d times the old size, %d times the new one; %d resizes were on record as begun", n, e.old, e.new, e.open)
 		}
 	}
+
 	s.Figures.Equal("sizes that were neither the old nor the new one", float64(e.neither), "", 0)
 	s.Figures.AtLeast("kills between the record of a resize and its end", float64(e.open), "", float64(times/5))
 	s.Agent.Kill()
@@ -97,6 +103,7 @@ func (s *soak) killOnce(ctx context.Context, calls *kerneltest.FatalCalls, since
 	if err := calls.Watch(s.Agent.PID(), since, at); err != nil {
 		return err
 	}
+
 	asked := s.resize(ctx, db, to)
 	// It may have refused after all, or made fewer calls than others.
 	if err := calls.Watch(s.Agent.PID(), kerneltest.AnyCall, 1); err != nil {
@@ -105,10 +112,12 @@ func (s *soak) killOnce(ctx context.Context, calls *kerneltest.FatalCalls, since
 	if err := s.Agent.AwaitExit(); err != nil {
 		return err
 	}
+
 	log, err := s.nextAgent(ctx, s.Agent.Args)
 	if err != nil {
 		return err
 	}
+
 	has := sizeOf(db)
 	e.note(had, to, has, log)
 	if has != had && has != to {
@@ -125,6 +134,7 @@ func (s *soak) nextAgent(ctx context.Context, args []string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read agent log: %w", err)
 	}
+
 	a.Args = args
 	if err := a.Start(ctx); err != nil {
 		return "", err
@@ -132,6 +142,7 @@ func (s *soak) nextAgent(ctx context.Context, args []string) (string, error) {
 	if _, err := s.agent.Status(ctx, &agentpb.StatusRequest{}, grpc.WaitForReady(true)); err != nil {
 		return "", fmt.Errorf("reach the next agent: %w", err)
 	}
+
 	log, err := os.ReadFile(a.LogFile)
 	if err != nil {
 		return "", fmt.Errorf("read agent log: %w", err)

@@ -93,7 +93,8 @@ func (s *soak) resizes(ctx context.Context, times int) error {
 		}
 		for end := time.Now().Add((seconds - 2) * time.Second); time.Now().Before(end) && done < times; {
 			db := []*bed.Database{s.Orders, s.Ledger}[rand.IntN(2)]
-			old, to := sizeOf(db), anySize(runtime.NumCPU())
+			old := sizeOf(db)
+			to := anySize(runtime.NumCPU())
 			begun := time.Now()
 			err := s.resize(ctx, db, to)
 			took = append(took, time.Since(begun))
@@ -120,7 +121,8 @@ func (s *soak) resizes(ctx context.Context, times int) error {
 			return err
 		}
 		failed += n
-		s.Logf("%d sizes were applied and %d refused, half of them within %v", done, no, bed.Median(slices.Clone(took)).Round(time.Millisecond))
+		s.Logf("%d sizes were applied and %d refused, half of them within %v", done, no,
+			bed.Median(slices.Clone(took)).Round(time.Millisecond))
 	}
 	s.Figures.AtLeast("random sizes that were applied", float64(done), "", float64(times))
 	s.Figures.Equal("sizes that the kernel did not have afterwards", wrong, "", 0)
@@ -140,16 +142,22 @@ func (s *soak) unharmed(began []string) error {
 // combinations are faults of which one of each row can be in force with one of each other.
 var combinations = [][]bed.Fault{
 	{
-		bed.NewFault("net-delay", "delay=20ms"), bed.NewFault("net-loss", "percent=1"), bed.NewFault("net-duplicate", "percent=50"), bed.NewFault("net-reorder", "percent=25"),
-		bed.NewFault("net-corrupt", "percent=1"), bed.NewFault("net-bandwidth", "rate=10Mi"), bed.NewFault("net-partition", "peers=10.99.0.0/16"), bed.NewFault("net-refuse"),
+		bed.NewFault("net-delay", "delay=20ms"), bed.NewFault("net-loss", "percent=1"), bed.NewFault("net-duplicate", "percent=50"),
+		bed.NewFault("net-reorder", "percent=25"),
+		bed.NewFault("net-corrupt", "percent=1"), bed.NewFault("net-bandwidth", "rate=10Mi"),
+		bed.NewFault("net-partition", "peers=10.99.0.0/16"), bed.NewFault("net-refuse"),
 		bed.NewFault("statement-delay", "statement=select ...", "delay=20ms"), bed.NewFault("dns-error"),
 	},
 	{
-		bed.NewFault("io-error", "operations=write", bed.SpillPath), bed.NewFault("disk-full", bed.SpillPath), bed.NewFault("file-missing", bed.SpillPath), bed.NewFault("file-denied", bed.SpillPath),
+		bed.NewFault("io-error", "operations=write", bed.SpillPath), bed.NewFault("disk-full", bed.SpillPath),
+		bed.NewFault("file-missing", bed.SpillPath), bed.NewFault("file-denied", bed.SpillPath),
 		bed.NewFault("file-locked", bed.SpillPath), bed.NewFault("descriptor-exhaustion", "percent=0.1", "accept=damage"),
 	},
 	{bed.NewFault("cpu-throttle", "cpu=0.4"), bed.NewFault("cpu-burn", "percent=50"), bed.NewFault("freeze")},
-	{bed.NewFault("memory-pressure", "percent=99"), bed.NewFault("thread-limit", "spare=200"), bed.NewFault("disk-throttle", "riops=5000", "wiops=5000")},
+	{
+		bed.NewFault("memory-pressure", "percent=99"), bed.NewFault("thread-limit", "spare=200"),
+		bed.NewFault("disk-throttle", "riops=5000", "wiops=5000"),
+	},
 }
 
 // cycles begins random faults together and takes them back after a moment, again and again.
@@ -159,6 +167,7 @@ func (s *soak) cycles(ctx context.Context, times int) error {
 	if err != nil {
 		return err
 	}
+
 	var begin, end []time.Duration
 	var no, bad float64
 	var first bed.Footprint
@@ -168,6 +177,7 @@ func (s *soak) cycles(ctx context.Context, times int) error {
 			if rand.IntN(2) == 0 {
 				continue
 			}
+
 			f := row[rand.IntN(len(row))]
 			uid := fmt.Sprintf("%s-%d-%d", f.Kind, n, i)
 			begun := time.Now()
@@ -180,8 +190,11 @@ func (s *soak) cycles(ctx context.Context, times int) error {
 			} else if err != nil {
 				return fmt.Errorf("begin %s: %w", uid, err)
 			}
-			begin, uids = append(begin, time.Since(begun)), append(uids, uid)
+
+			begin = append(begin, time.Since(begun))
+			uids = append(uids, uid)
 		}
+
 		rand.Shuffle(len(uids), func(i, j int) { uids[i], uids[j] = uids[j], uids[i] })
 		for _, uid := range uids {
 			begun := time.Now()
@@ -195,6 +208,7 @@ func (s *soak) cycles(ctx context.Context, times int) error {
 				s.Logf("%s is %s: %s %v", uid, f.GetPhase(), f.GetError(), f.GetResidue())
 			}
 		}
+
 		if n%looks != 0 && n != times {
 			continue
 		}
@@ -202,6 +216,7 @@ func (s *soak) cycles(ctx context.Context, times int) error {
 			bad++
 			s.Logf("after %d times: %v", n, err)
 		}
+
 		now, err := bed.FootprintOf(s.Agent.PID())
 		if err != nil {
 			return err
@@ -212,11 +227,13 @@ func (s *soak) cycles(ctx context.Context, times int) error {
 		if n%(10*looks) == 0 || n == times {
 			s.Logf("%d times, %d faults; the agent has %.0f MiB and %d open files", n, len(end), now.MemoryMiB, now.Files)
 		}
+
 		if n == times {
 			s.Figures.AtMost("growth of the agent's memory over all that", now.MemoryMiB/first.MemoryMiB-1, "", 0.15)
 			s.Figures.AtMost("more open files of the agent than before", float64(now.Files-first.Files), "", 5)
 		}
 	}
+
 	s.Figures.AtLeast("faults that began and were taken back", float64(len(end)), "", float64(times))
 	s.Figures.AtMost("share of faults that were refused", no/(no+float64(len(end))), "", 0.05)
 	s.Figures.Equal("times that something was left behind, or the neighbour noticed", bad, "", 0)

@@ -8,7 +8,8 @@ import (
 
 func TestRandomSizesAreFromHalfAProcessorToFour(t *testing.T) {
 	for processors, most := range map[int]int64{2: 2000, 4: 4000, 64: 4000} {
-		least, largest := anySize(processors), anySize(processors)
+		least := anySize(processors)
+		largest := anySize(processors)
 		for range 100_000 {
 			s := anySize(processors)
 			least = size{min(least.millicores, s.millicores), min(least.memory, s.memory)}
@@ -20,7 +21,8 @@ func TestRandomSizesAreFromHalfAProcessorToFour(t *testing.T) {
 }
 
 func TestAResizeEndsAtOneOfItsTwoSizes(t *testing.T) {
-	had, asked := size{500, 1 << 30}, size{700, 2 << 30}
+	had := size{500, 1 << 30}
+	asked := size{700, 2 << 30}
 	var e endings
 	e.note(had, asked, had, `level=INFO msg="agent started"`)
 	e.note(had, asked, had, `level=INFO msg="operation rolled back" component=agent`)

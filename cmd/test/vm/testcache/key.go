@@ -28,6 +28,7 @@ func (s store) key(command []string) (string, error) {
 			fmt.Fprintf(h, "argument %q\n", arg)
 		}
 	}
+
 	for _, variable := range slices.Sorted(slices.Values(os.Environ())) {
 		if testSetting.MatchString(variable) {
 			fmt.Fprintf(h, "variable %q\n", variable)
@@ -36,6 +37,7 @@ func (s store) key(command []string) (string, error) {
 	if _, err := os.Stat("testdata"); err == nil {
 		paths = append(paths, "testdata")
 	}
+
 	paths = append(paths, strings.FieldsFunc(os.Getenv("TESTCACHE_INPUTS"), func(r rune) bool { return r == '\n' })...)
 	for _, path := range paths {
 		sum, err := s.hashInput(path)
@@ -60,7 +62,9 @@ func (s store) hashInput(path string) (string, error) {
 	if info, err := os.Stat(root); err != nil || !info.IsDir() {
 		return hashTree(root, writeContent) // the times of files in /proc and /sys mean nothing
 	}
-	stable, horizon := true, time.Now().Add(-timestampResolution)
+
+	stable := true
+	horizon := time.Now().Add(-timestampResolution)
 	version, err := hashTree(root, func(w io.Writer, _ string, info fs.FileInfo) error {
 		stat := info.Sys().(*syscall.Stat_t)
 		stable = stable && time.Unix(stat.Ctim.Unix()).Before(horizon)
@@ -70,9 +74,11 @@ func (s store) hashInput(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	if sum, ok := s.get("tree-" + version); ok {
 		return string(sum), nil
 	}
+
 	sum, err := hashTree(root, writeContent)
 	if err == nil && stable {
 		err = s.put("tree-"+version, []byte(sum))

@@ -46,6 +46,7 @@ func run(command []string, out io.Writer) error {
 	if len(command) == 0 {
 		return errors.New("usage: testcache [RUNNER] TEST-BINARY [FLAG...]")
 	}
+
 	switch mode := os.Getenv("TESTCACHE"); mode {
 	case "", "on":
 	case "off":
@@ -53,10 +54,12 @@ func run(command []string, out io.Writer) error {
 	default:
 		return fmt.Errorf("TESTCACHE=%q: use on or off", mode)
 	}
+
 	cache, err := dbserver.Cache()
 	if err != nil {
 		return err
 	}
+
 	results := store(filepath.Join(cache, "results"))
 	key, err := results.key(command)
 	if err != nil {
@@ -66,6 +69,7 @@ func run(command []string, out io.Writer) error {
 		_, err := fmt.Fprintf(out, "%s%s", output, cachedMarker)
 		return err
 	}
+
 	var output bytes.Buffer
 	if err := execute(command, io.MultiWriter(out, &output)); err != nil {
 		return err
@@ -79,7 +83,8 @@ func run(command []string, out io.Writer) error {
 
 func execute(command []string, out io.Writer) error {
 	cmd := exec.Command(command[0], command[1:]...)
-	cmd.Stdout, cmd.Stderr = out, out
+	cmd.Stdout = out
+	cmd.Stderr = out
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	// A test that crashed can leave a server behind that keeps the output open.
 	cmd.WaitDelay = time.Minute

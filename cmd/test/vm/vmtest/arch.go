@@ -30,6 +30,7 @@ func (a architecture) platform() platform {
 			kernel: "6.12",
 		}
 	}
+
 	return platform{
 		emulator: "usr/bin/qemu-system-x86_64",
 		machine:  "q35",

@@ -42,6 +42,7 @@ func TestCacheKernel(t *testing.T) {
 			require.Equal(t, want, k)
 		})
 	}
+
 	t.Run("is refused without its image", func(t *testing.T) {
 		require.NoError(t, os.Remove(want.image))
 		_, err := c.kernel("6.1")
@@ -88,6 +89,7 @@ func TestInputsNameTheSelectedKernelAndTrees(t *testing.T) {
 	} {
 		write(t, filepath.Join(dir, name))
 	}
+
 	inputs := func(systemd string) string {
 		var out strings.Builder
 		require.NoError(t, printInputs(&out, options{cache: dir, arch: amd64, kernel: "5.10", systemd: systemd}))
@@ -111,7 +113,8 @@ func TestQEMUArguments(t *testing.T) {
 	require.Contains(t, a, "if=none,id=scratch,format=raw,cache=unsafe,file=/s,,1")
 	require.Contains(t, a[slices.Index(a, "-append")+1], " a=b")
 
-	d.scratch, o.accel = "", "kvm"
+	d.scratch = ""
+	o.accel = "kvm"
 	a = qemuArguments(o, d)
 	require.Contains(t, a, "kvm")
 	require.NotContains(t, a, "-drive")

@@ -26,6 +26,7 @@ func TestFindTrouble(t *testing.T) {
 			require.Equal(t, []string{line}, found)
 		})
 	}
+
 	t.Run("says where it was, once", func(t *testing.T) {
 		require.Equal(t, []string{"Oops: int3", "RIP: 0010:update_curr+0x73"},
 			findTrouble([]byte("RIP: 0033:0x7f00\nOops: int3\nCPU: 0\nRIP: 0010:update_curr+0x73\nRIP: 0033:0x7f01\n")))
@@ -69,6 +70,7 @@ func TestSkipFinder(t *testing.T) {
 		f.finish()
 		require.Equal(t, want, f.skipped, "in parts of %d bytes", size)
 	}
+
 	t.Run("bounds a line without end", func(t *testing.T) {
 		f := &skipFinder{}
 		for range 100 {

@@ -29,7 +29,8 @@ func readCpio(t *testing.T, b []byte) []cpioEntry {
 			require.NoError(t, err)
 			return v
 		}
-		size, nameSize := int(field(6)), int(field(11))
+		size := int(field(6))
+		nameSize := int(field(11))
 		name := b[at+110 : at+110+nameSize]
 		require.Zero(t, name[nameSize-1])
 		data := align(at + 110 + nameSize)
@@ -49,10 +50,12 @@ func TestCpioWriter(t *testing.T) {
 	require.NoError(t, c.add("dev", cpioDirectory, nil))
 	// Each length of name and data modulo four, for the padding.
 	for i := range 5 {
-		name, data := "name"[:1+i%4], "data!"[:i]
+		name := "name"[:1+i%4]
+		data := "data!"[:i]
 		want = append(want, cpioEntry{name, cpioProgram, data})
 		require.NoError(t, c.add(name, cpioProgram, []byte(data)))
 	}
+
 	require.NoError(t, c.close())
 	require.Equal(t, append(want, cpioEntry{"TRAILER!!!", 0, ""}), readCpio(t, b.Bytes()))
 }

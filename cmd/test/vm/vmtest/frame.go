@@ -55,10 +55,12 @@ func readFrame(r *bufio.Reader) (frameKind, []byte, error) {
 	if _, err := io.ReadFull(r, header[:]); err != nil {
 		return 0, nil, err
 	}
+
 	n := binary.BigEndian.Uint32(header[1:])
 	if n > maxFrame {
 		return 0, nil, fmt.Errorf("frame of %d bytes is longer than %d", n, maxFrame)
 	}
+
 	data := make([]byte, n)
 	if _, err := io.ReadFull(r, data); err != nil {
 		return 0, nil, fmt.Errorf("read frame data: %w", err)
@@ -96,6 +98,7 @@ func (s stream) pipeTo() (*os.File, <-chan struct{}, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("make pipe: %w", err)
 	}
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

@@ -27,6 +27,7 @@ func TestFrames(t *testing.T) {
 			require.Equal(t, want.kind, kind)
 			require.Equal(t, want.data, data)
 		}
+
 		_, _, err := readFrame(r)
 		require.Equal(t, io.EOF, err)
 	})

@@ -42,6 +42,7 @@ func guest() error {
 	if j.Systemd {
 		return bootSystemd(j)
 	}
+
 	return report(func(frames *frameWriter) (int, error) {
 		if err := setUp(j); err != nil {
 			return 0, err
@@ -61,6 +62,7 @@ func report(run func(*frameWriter) (int, error)) error {
 	if err != nil {
 		return err
 	}
+
 	frames := &frameWriter{w: port}
 	stop := make(chan struct{})
 	go beat(frames, stop)
@@ -71,6 +73,7 @@ func report(run func(*frameWriter) (int, error)) error {
 	} else {
 		err = frames.send(frameExit, []byte(strconv.Itoa(code)))
 	}
+
 	if err != nil {
 		return err
 	}
@@ -110,11 +113,13 @@ func startKernel() (job, error) {
 	if err != nil {
 		return job{}, err
 	}
+
 	for _, m := range earlyMounts() {
 		if err := m.do(""); err != nil {
 			return job{}, err
 		}
 	}
+
 	for _, m := range j.Modules {
 		if err := loadModule("/" + m); err != nil {
 			return job{}, err
@@ -161,6 +166,7 @@ func openPort(name string) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list virtio ports: %w", err)
 	}
+
 	for _, p := range ports {
 		b, err := os.ReadFile(p)
 		if err != nil || strings.TrimSpace(string(b)) != name {
@@ -189,20 +195,24 @@ func runJob(j job, frames *frameWriter) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	stderr, stderrDone, err := stream{frames, frameStderr}.pipeTo()
 	if err != nil {
 		return 0, err
 	}
+
 	pid, err := startProgram(j, stdout, stderr)
 	stdout.Close()
 	stderr.Close()
 	if err != nil {
 		return 0, err
 	}
+
 	status, err := reapUntil(pid)
 	if err != nil {
 		return 0, err
 	}
+
 	// What the program left behind holds the pipes open. It would be killed by
 	// the end of this machine anyway.
 	_ = unix.Kill(-1, unix.SIGKILL)
@@ -225,10 +235,12 @@ func startProgram(j job, stdout, stderr *os.File) (int, error) {
 			}
 		}
 	}
+
 	program, err := exec.LookPath(j.Arguments[0])
 	if err != nil {
 		return 0, fmt.Errorf("find program: %w", err)
 	}
+
 	null, err := os.Open(os.DevNull)
 	if err != nil {
 		return 0, fmt.Errorf("open standard input: %w", err)
@@ -237,6 +249,7 @@ func startProgram(j job, stdout, stderr *os.File) (int, error) {
 	if err := os.WriteFile("/dev/kmsg", []byte(startMark+"\n"), 0); err != nil {
 		return 0, fmt.Errorf("mark the start in the kernel log: %w", err)
 	}
+
 	pid, err := syscall.ForkExec(program, j.Arguments, &syscall.ProcAttr{
 		Dir: j.Directory, Env: append(j.Environment, "PWD="+j.Directory),
 		Files: []uintptr{null.Fd(), stdout.Fd(), stderr.Fd()},

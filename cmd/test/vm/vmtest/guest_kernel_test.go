@@ -65,6 +65,7 @@ func TestGuestHasWhatTracingNeeds(t *testing.T) {
 		_, err := os.Stat(name)
 		require.NoError(t, err)
 	}
+
 	var fs unix.Statfs_t
 	require.NoError(t, unix.Statfs("/sys/fs/bpf", &fs))
 	require.EqualValues(t, unix.BPF_FS_MAGIC, fs.Type)

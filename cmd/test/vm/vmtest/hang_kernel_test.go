@@ -22,7 +22,10 @@ import (
 // discipline and setting the first cpu.max patch text too, so a QEMU that cannot
 // pass this test is of no use for any other one.
 func TestHangReproducer(t *testing.T) {
-	const rounds, sleepers = 20, 8
+	const (
+		rounds   = 20
+		sleepers = 8
+	)
 	require.Equal(t, 2, runtime.NumCPU())
 	// Enough for the busy threads not to keep this one from running.
 	before := runtime.GOMAXPROCS(2 + sleepers + 2)

@@ -31,10 +31,12 @@ func writeInitramfs(file string, a architecture, k kernel, j job) error {
 	if err != nil {
 		return err
 	}
+
 	self, err := staticSelf(a)
 	if err != nil {
 		return err
 	}
+
 	var archive bytes.Buffer
 	c := &cpioWriter{w: &archive}
 	for _, d := range []string{"proc", "sys", "dev", "lower", "upper", "new"} {
@@ -42,12 +44,14 @@ func writeInitramfs(file string, a architecture, k kernel, j job) error {
 			return err
 		}
 	}
+
 	for _, m := range modules {
 		j.Modules = append(j.Modules, m.name)
 		if err := c.add(m.name, cpioFile, m.data); err != nil {
 			return err
 		}
 	}
+
 	encoded, err := encodeJob(j)
 	if err != nil {
 		return err
@@ -59,6 +63,7 @@ func writeInitramfs(file string, a architecture, k kernel, j job) error {
 	); err != nil {
 		return err
 	}
+
 	if err := os.WriteFile(file, archive.Bytes(), 0o600); err != nil {
 		return fmt.Errorf("write initramfs: %w", err)
 	}
@@ -76,19 +81,23 @@ func loadModules(dir string, names []string) ([]module, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read module index: %w", err)
 	}
+
 	// A kernel without built-in modules may come without this file.
 	builtin, err := os.ReadFile(filepath.Join(dir, "modules.builtin"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read module index: %w", err)
 	}
+
 	index, err := readModuleIndex(bytes.NewReader(dep), bytes.NewReader(builtin))
 	if err != nil {
 		return nil, err
 	}
+
 	files, err := index.resolve(names)
 	if err != nil {
 		return nil, fmt.Errorf("resolve modules in %s: %w", dir, err)
 	}
+
 	var modules []module
 	for _, f := range files {
 		data, err := readModule(filepath.Join(dir, f))
@@ -110,6 +119,7 @@ func readModule(file string) ([]byte, error) {
 		}
 		return b, nil
 	}
+
 	b, err := os.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("read module: %w", err)
@@ -129,14 +139,17 @@ func staticSelf(a architecture) ([]byte, error) {
 		}
 		file = filepath.Join(filepath.Dir(self), string(a), "vmtest")
 	}
+
 	b, err := os.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("read the guest's init, which \"make vm ARCH=%s\" builds: %w", a, err)
 	}
+
 	f, err := elf.NewFile(bytes.NewReader(b))
 	if err != nil {
 		return nil, fmt.Errorf("parse own program: %w", err)
 	}
+
 	for _, p := range f.Progs {
 		if p.Type == elf.PT_INTERP {
 			return nil, errors.New("vmtest is linked dynamically: build it with CGO_ENABLED=0")

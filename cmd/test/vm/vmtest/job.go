@@ -119,6 +119,7 @@ func shares(paths map[string]bool, h hostView) ([]share, error) {
 	for p := range paths {
 		ordered = append(ordered, p)
 	}
+
 	slices.Sort(ordered)
 	for i, p := range ordered {
 		if slices.Contains([]string{"/", "/bin", "/etc", "/lib", "/sbin", "/tmp", "/usr", "/usr/bin", "/usr/sbin", "/var"}, p) {
@@ -136,12 +137,14 @@ func findProgram(name string, h hostView) (program, shared string, err error) {
 	if !strings.Contains(name, "/") {
 		return name, "", nil // looked up in the guest's PATH
 	}
+
 	program = name
 	if !filepath.IsAbs(name) {
 		program = filepath.Join(h.directory, name)
 	} else if _, err := os.Lstat(filepath.Join(h.rootfs, name)); err == nil {
 		return program, "", nil
 	}
+
 	info, err := os.Stat(program)
 	if err != nil {
 		return "", "", fmt.Errorf("find program, neither in the guest's tree nor here: %w", err)
@@ -182,6 +185,7 @@ func writableFolders(o options, arguments []string) []string {
 			dirs = append(dirs, d)
 		}
 	}
+
 	for _, a := range arguments[1:] {
 		if d, ok := strings.CutPrefix(a, "-test.gocoverdir="); ok {
 			dirs = append(dirs, d)

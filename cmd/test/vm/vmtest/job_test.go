@@ -30,7 +30,8 @@ func TestJobTravels(t *testing.T) {
 func host(t *testing.T) (h hostView, repository, build string) {
 	t.Helper()
 	dir := t.TempDir()
-	repository, build = filepath.Join(dir, "repository"), filepath.Join(dir, "build")
+	repository = filepath.Join(dir, "repository")
+	build = filepath.Join(dir, "build")
 	h = hostView{
 		directory: filepath.Join(repository, "pkg"), rootfs: filepath.Join(dir, "rootfs"),
 		kernel: kernel{release: "6.1.0", modules: "/modules"},
@@ -78,7 +79,8 @@ func TestPlanJob(t *testing.T) {
 		require.NotContains(t, seen(j), "/usr/bin")
 	})
 	t.Run("lets coverage and output reach the host", func(t *testing.T) {
-		out, cover := filepath.Join(t.TempDir(), "out"), t.TempDir()
+		out := filepath.Join(t.TempDir(), "out")
+		cover := t.TempDir()
 		j, err := planJob(options{out: out, coverDir: cover, arguments: []string{
 			build + "/x.test", "-test.coverprofile=" + build + "/_cover_.out", "-test.gocoverdir=" + build + "/cover",
 		}}, h)

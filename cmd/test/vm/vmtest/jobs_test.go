@@ -118,6 +118,7 @@ func TestPartsRunEveryTestOnce(t *testing.T) {
 		require.NoError(t, err, out)
 		require.ElementsMatch(t, want, strings.Fields(out), part)
 	}
+
 	for _, part := range []string{"4/3", "0/3", "2"} {
 		out, err := run(part)
 		require.Error(t, err, part)

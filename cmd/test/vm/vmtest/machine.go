@@ -91,6 +91,7 @@ func imageFile(name string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("find disk image: %w", err)
 	}
+
 	info, err := os.Stat(path)
 	if err != nil {
 		return "", fmt.Errorf("find disk image: %w", err)
@@ -115,7 +116,8 @@ func (m *machine) start(o options) error {
 		// Huge pages for QEMU's heap, whose table of translated code is read at random.
 		"GLIBC_TUNABLES=glibc.malloc.hugetlb=1",
 		"QEMU_MODULE_DIR="+filepath.Join(m.devices.tree, "usr/lib/x86_64-linux-gnu/qemu"))
-	m.command.Stdout, m.command.Stderr = &m.messages, &m.messages
+	m.command.Stdout = &m.messages
+	m.command.Stderr = &m.messages
 	// Its own process group: an interrupt from a terminal is ours to handle.
 	m.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 	for _, end := range []**os.File{&m.port, &m.monitor} {
@@ -127,6 +129,7 @@ func (m *machine) start(o options) error {
 		*end = ours
 		m.command.ExtraFiles = append(m.command.ExtraFiles, theirs)
 	}
+
 	if err := m.command.Start(); err != nil {
 		return fmt.Errorf("start QEMU: %w", err)
 	}
@@ -195,7 +198,9 @@ func (m *machine) receive(o options, dog *watchdog, e *ending, stdout, stderr io
 	if isTestBinary(o.arguments[0]) {
 		stdout = io.MultiWriter(stdout, skips)
 	}
-	started, now := time.Now(), running
+
+	started := time.Now()
+	now := running
 	for r := bufio.NewReader(m.port); ; {
 		kind, data, err := readFrame(r)
 		if err != nil {
@@ -210,6 +215,7 @@ func (m *machine) receive(o options, dog *watchdog, e *ending, stdout, stderr io
 			}
 			note(o, stderr, "guest is up after %v", time.Since(started).Round(100*time.Millisecond))
 		}
+
 		dog.alive(now, o.hang)
 		dog.pause()
 		switch kind {
@@ -223,6 +229,7 @@ func (m *machine) receive(o options, dog *watchdog, e *ending, stdout, stderr io
 		case frameFailed:
 			e.failed = string(data)
 		}
+
 		dog.resume()
 		if err == nil && (kind == frameExit || kind == frameFailed) {
 			now = stopping
@@ -232,6 +239,7 @@ func (m *machine) receive(o options, dog *watchdog, e *ending, stdout, stderr io
 			// QEMU's hands would be lost otherwise.
 			_, err = m.port.Write([]byte{'.'})
 		}
+
 		if err != nil {
 			return fmt.Errorf("pass on the guest's output: %w", err)
 		}
@@ -262,6 +270,7 @@ func (m *machine) registers() string {
 	if _, err := io.WriteString(m.monitor, "info registers -a\n"); err != nil {
 		return ""
 	}
+
 	b, _ := io.ReadAll(io.LimitReader(m.monitor, 64<<10))
 	var lines []string
 	for line := range strings.Lines(printable(b)) {

@@ -37,6 +37,7 @@ func hostMain() int {
 		fmt.Fprintln(os.Stderr, "vmtest:", err)
 		return exitSetup
 	}
+
 	ctx, stop := cancelOnSignal(context.Background())
 	defer stop()
 	code, err := run(ctx, o, os.Stdout, os.Stderr)

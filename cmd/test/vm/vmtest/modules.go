@@ -33,9 +33,11 @@ func readModuleIndex(dep, builtin io.Reader) (*moduleIndex, error) {
 		x.files[name] = file
 		x.depends[file] = strings.Fields(needs)
 	}
+
 	if err := s.Err(); err != nil {
 		return nil, fmt.Errorf("read modules.dep: %w", err)
 	}
+
 	b := bufio.NewScanner(builtin)
 	for b.Scan() {
 		x.builtin[moduleName(b.Text())] = true

@@ -96,6 +96,7 @@ func switchRoot(j job) error {
 	if err := overlay("/lower", "/upper", "/new"); err != nil {
 		return err
 	}
+
 	for _, m := range earlyMounts() {
 		if err := unix.Unmount(m.target, unix.MNT_DETACH); err != nil {
 			return fmt.Errorf("unmount early %s: %w", m.target, err)
@@ -106,6 +107,7 @@ func switchRoot(j job) error {
 	if err := unix.Chdir("/new"); err != nil {
 		return fmt.Errorf("enter new root: %w", err)
 	}
+
 	if err := unix.Mount(".", "/", "", unix.MS_MOVE, ""); err != nil {
 		return fmt.Errorf("move new root: %w", err)
 	}
@@ -120,7 +122,8 @@ func switchRoot(j job) error {
 
 // overlay mounts lower on target, with the writes going to upper.
 func overlay(lower, upper, target string) error {
-	changes, work := filepath.Join(upper, "changes"), filepath.Join(upper, "work")
+	changes := filepath.Join(upper, "changes")
+	work := filepath.Join(upper, "work")
 	for _, d := range []string{changes, work} {
 		if err := os.MkdirAll(d, 0o755); err != nil {
 			return fmt.Errorf("make overlay folder: %w", err)
@@ -137,6 +140,7 @@ func configure(j job) error {
 			return err
 		}
 	}
+
 	for _, s := range j.Shares[1:] {
 		if err := mountShare(s); err != nil {
 			return err
@@ -148,6 +152,7 @@ func configure(j job) error {
 			return err
 		}
 	}
+
 	if j.Image {
 		device, err := diskBySerial("/sys/block", imageSerial)
 		if err != nil {
@@ -158,11 +163,13 @@ func configure(j job) error {
 			return err
 		}
 	}
+
 	if !j.Systemd {
 		if err := mountCgroups(j.Cgroup); err != nil {
 			return err
 		}
 	}
+
 	for _, step := range []func() error{writeFiles, linkDevices, loopbackUp, raiseLimits} {
 		if err := step(); err != nil {
 			return err
@@ -221,6 +228,7 @@ func enableControllers() error {
 	if err != nil {
 		return fmt.Errorf("list cgroup controllers: %w", err)
 	}
+
 	var line bytes.Buffer
 	for name := range strings.FieldsSeq(string(b)) {
 		line.WriteString("+" + name + " ")
@@ -244,6 +252,7 @@ func writeFiles() error {
 	if err := unix.Sethostname([]byte("vmtest")); err != nil {
 		return fmt.Errorf("set hostname: %w", err)
 	}
+
 	for name, content := range map[string]string{
 		"/etc/hostname":    "vmtest\n",
 		"/etc/hosts":       "127.0.0.1 localhost vmtest\n::1 localhost\n",
@@ -279,6 +288,7 @@ func loopbackUp() error {
 	if err != nil {
 		return fmt.Errorf("make request for lo: %w", err)
 	}
+
 	request.SetUint16(unix.IFF_UP | unix.IFF_RUNNING)
 	if err := unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, request); err != nil {
 		return fmt.Errorf("bring lo up: %w", err)

@@ -66,7 +66,8 @@ func parseOptions(arguments []string, getenv func(string) string, w io.Writer) (
 	f.BoolVar(&o.icount, "icount", false, "advance the guest's clock by one nanosecond per instruction; always emulates")
 	f.StringVar(&o.image, "image", "", "disk image with an ext4 on it, for /state; the guest's writes do not reach it")
 	f.StringVar(&o.tap, "tap", "", "existing tap interface to join the guest's network interface to, which the program configures")
-	f.IntVar(&o.boots, "boots", 1, "start the machine again, up to so many times in all, when it restarts or is switched off before the program has ended")
+	f.IntVar(&o.boots, "boots", 1,
+		"start the machine again, up to so many times in all, when it restarts or is switched off before the program has ended")
 	f.DurationVar(&o.timeout, "timeout", 20*time.Minute, "time limit for the whole run")
 	f.DurationVar(&o.hang, "hang", time.Minute, "kill a guest that gave no sign of life for so long")
 	f.DurationVar(&o.boot, "boot", 3*time.Minute, "kill a guest that did not come up in so long")
@@ -79,9 +80,11 @@ func parseOptions(arguments []string, getenv func(string) string, w io.Writer) (
 	if err := setFromEnvironment(f, getenv); err != nil {
 		return options{}, err
 	}
+
 	if err := f.Parse(arguments); err != nil {
 		return options{}, err
 	}
+
 	o.arguments = f.Args()
 	o.cache = cacheFolder(getenv)
 	if o.accel == "" {
@@ -173,6 +176,7 @@ func (b *byteSize) Set(s string) error {
 		*b = 0
 		return nil
 	}
+
 	unit := int64(mib)
 	number, ok := strings.CutSuffix(s, "M")
 	if !ok {
@@ -182,10 +186,12 @@ func (b *byteSize) Set(s string) error {
 	if !ok {
 		return fmt.Errorf("size %q has no suffix M or G", s)
 	}
+
 	n, err := strconv.ParseInt(number, 10, 64)
 	if err != nil || n < 1 || n > math.MaxInt64/unit {
 		return fmt.Errorf("size %q is not a number of M or G", s)
 	}
+
 	*b = byteSize(n * unit)
 	return nil
 }

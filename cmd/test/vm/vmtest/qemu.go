@@ -34,6 +34,7 @@ func topologyArguments(o options) []string {
 	if o.cpus == 1 {
 		return []string{"-smp", "1", "-m", whole + "M"}
 	}
+
 	return []string{
 		"-smp", fmt.Sprintf("%d,sockets=2,cores=%d,threads=1", o.cpus, o.cpus/2), "-m", whole + "M",
 		"-object", "memory-backend-ram,id=mem0,size=" + half + "M",
@@ -48,15 +49,18 @@ func topologyArguments(o options) []string {
 func qemuArguments(o options, d devices) []string {
 	p := o.arch.platform()
 	// QEMU would keep up to 1 GiB of translated code. Only a Kubernetes node needs that much.
-	processor, accelerator := p.processor, "tcg,thread=multi,tb-size=384"
+	processor := p.processor
+	accelerator := "tcg,thread=multi,tb-size=384"
 	if o.systemd != "" {
 		accelerator = "tcg,thread=multi,tb-size=1024"
 	}
 	if o.icount {
 		accelerator = "tcg,thread=single,tb-size=384"
 	} else if o.accel == "kvm" {
-		processor, accelerator = "host", "kvm"
+		processor = "host"
+		accelerator = "kvm"
 	}
+
 	a := []string{
 		"-L", filepath.Join(d.tree, "usr/share/qemu"), "-L", filepath.Join(d.tree, "usr/share/seabios"),
 		"-nodefaults", "-no-user-config", "-display", "none", "-no-reboot",
@@ -75,6 +79,7 @@ func qemuArguments(o options, d devices) []string {
 	if o.icount {
 		a = append(a, "-icount", "shift=0")
 	}
+
 	for _, s := range d.shares {
 		fsdev := "local,id=" + s.Tag + ",path=" + escape(s.host) + ",security_model=none,multidevs=remap"
 		if !s.Writable {
@@ -87,6 +92,7 @@ func qemuArguments(o options, d devices) []string {
 		a = append(a, "-drive", "if=none,id=scratch,format=raw,cache=unsafe,file="+escape(d.scratch)+throttling(o),
 			"-device", "virtio-blk-pci,drive=scratch,serial=scratch")
 	}
+
 	if d.image != "" {
 		a = append(a, "-drive", "if=none,id="+imageSerial+",format=raw,cache=unsafe,snapshot=on,file="+escape(d.image),
 			"-device", "virtio-blk-pci,drive="+imageSerial+",serial="+imageSerial)
@@ -131,6 +137,7 @@ func kernelCommandLine(o options) string {
 	if o.systemd != "" {
 		line += systemdParameters(o.cgroup)
 	}
+
 	if o.cmdline != "" {
 		line += " " + o.cmdline
 	}
@@ -160,6 +167,7 @@ func makeScratch(file, rootfs string, size byteSize) error {
 	if err := f.Truncate(int64(size)); err != nil {
 		return fmt.Errorf("make scratch disk: %w", err)
 	}
+
 	command := append(foreign(rootfs, "usr/sbin/mkfs.ext4"),
 		"-q", "-F", "-L", "scratch", "-E", "lazy_itable_init=1,lazy_journal_init=1", file)
 	if out, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {

@@ -36,6 +36,7 @@ func run(ctx context.Context, o options, stdout, stderr io.Writer) (int, error) 
 		}
 		return 0, nil
 	}
+
 	m, err := prepare(o, c)
 	if err != nil {
 		return exitSetup, err
@@ -49,6 +50,7 @@ func run(ctx context.Context, o options, stdout, stderr io.Writer) (int, error) 
 		if err := m.start(o); err != nil {
 			return exitSetup, err
 		}
+
 		note(o, stderr, "started %s after %v", strings.Join(m.command.Args, " "), time.Since(begun).Round(time.Millisecond))
 		skipped := e.skipped
 		e = m.supervise(ctx, o, stdout, stderr)
@@ -60,10 +62,12 @@ func run(ctx context.Context, o options, stdout, stderr io.Writer) (int, error) 
 			m.boots++
 			continue
 		}
+
 		if m.boots == 0 || !e.wentDown() {
 			break
 		}
 	}
+
 	code, err := judge(e)
 	showConsole(stderr, e, code)
 	return code, err
@@ -84,10 +88,12 @@ func prepare(o options, c cache) (*machine, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil, fmt.Errorf("find working directory: %w", err)
 	}
+
 	j, err := planJob(o, hostView{directory: dir, environment: os.Environ(), rootfs: p.rootfs, kernel: p.kernel})
 	if err != nil {
 		return nil, err
@@ -111,10 +117,12 @@ func judge(e ending) (int, error) {
 	case !e.reported:
 		return 1, errors.Join(errors.New("the guest died before the program ended"), qemuError(e.qemu), trouble)
 	}
+
 	var skipped error
 	if len(e.skipped) > 0 {
 		skipped = fmt.Errorf("tests were skipped, which counts as a failure here: %s", strings.Join(e.skipped, ", "))
 	}
+
 	err := errors.Join(skipped, trouble)
 	if err != nil && e.code == 0 {
 		return 1, err
@@ -144,10 +152,12 @@ func showConsole(w io.Writer, e ending, code int) {
 	if code == 0 {
 		return
 	}
+
 	console := e.console
 	if e.reported {
 		console = sinceStart(console)
 	}
+
 	text := lastLines(console, consoleLines)
 	if text == "" {
 		return

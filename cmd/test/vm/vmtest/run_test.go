@@ -20,8 +20,11 @@ func TestJudge(t *testing.T) {
 	}{
 		"a pass":               {ending{up: true, reported: true}, 0, ""},
 		"the program's status": {ending{up: true, reported: true, code: 3}, 3, ""},
-		"a skip":               {ending{up: true, reported: true, skipped: []string{"TestA", "TestB"}}, 1, "skipped, which counts as a failure here: TestA, TestB"},
-		"an oops":              {ending{up: true, reported: true, console: oops}, 1, "Oops: 0000 [#1]"},
+		"a skip": {
+			ending{up: true, reported: true, skipped: []string{"TestA", "TestB"}}, 1,
+			"skipped, which counts as a failure here: TestA, TestB",
+		},
+		"an oops": {ending{up: true, reported: true, console: oops}, 1, "Oops: 0000 [#1]"},
 		"an oops beside a failure": {
 			ending{up: true, reported: true, code: 2, console: oops}, 2, "Oops: 0000 [#1]",
 		},
@@ -90,6 +93,7 @@ func received(t *testing.T, program string, send func(*frameWriter)) (e ending, 
 	if readErr != nil {
 		n = 0
 	}
+
 	require.NoError(t, theirs.Close())
 	return e, outBuffer.String(), errBuffer.String(), string(b[:n]), result
 }

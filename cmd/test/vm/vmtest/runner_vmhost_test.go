@@ -52,7 +52,8 @@ func (p programs) run(t *testing.T, arguments ...string) outcome {
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	command := exec.CommandContext(ctx, p.vmtest, arguments...)
-	command.Stdout, command.Stderr = &stdout, &stderr
+	command.Stdout = &stdout
+	command.Stderr = &stderr
 	err := command.Run()
 	var ended *exec.ExitError
 	if err != nil {
@@ -165,6 +166,7 @@ func child(t *testing.T, pid int) int {
 		require.NoError(t, err)
 		all = append(all, b...)
 	}
+
 	var id int
 	_, err = fmt.Sscan(string(all), &id)
 	require.NoError(t, err, "children: %q", all)

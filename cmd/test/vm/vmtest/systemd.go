@@ -54,6 +54,7 @@ func bootSystemd(j job) error {
 	if err := setUp(j); err != nil {
 		return err
 	}
+
 	errs := []error{
 		os.MkdirAll(filepath.Dir(serviceProgram), 0o755),
 		os.WriteFile(serviceProgram, program, 0o755),
@@ -67,9 +68,11 @@ func bootSystemd(j job) error {
 	for _, unit := range maskedUnits {
 		errs = append(errs, os.Symlink(os.DevNull, filepath.Join(unitDir, unit)))
 	}
+
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("configure systemd: %w", err)
 	}
+
 	const systemd = "/lib/systemd/systemd"
 	args := []string{systemd, "--unit=vmtest.service", "--show-status=false"}
 	return fmt.Errorf("start systemd: %w", unix.Exec(systemd, args, nil))

@@ -50,7 +50,9 @@ func newWatchdog(boot time.Duration) *watchdog {
 func (w *watchdog) alive(p phase, limit time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.phase, w.limit, w.last = p, limit, time.Now()
+	w.phase = p
+	w.limit = limit
+	w.last = time.Now()
 }
 
 // pause stops the clock until resume: while our own output is blocked we read
@@ -64,7 +66,8 @@ func (w *watchdog) pause() {
 func (w *watchdog) resume() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.paused, w.last = false, time.Now()
+	w.paused = false
+	w.last = time.Now()
 }
 
 func (w *watchdog) check() *hangError {

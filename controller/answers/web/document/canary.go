@@ -33,7 +33,8 @@ func canarySection(r *report.Report) g.Node {
 
 // canaryMeasurement shows one measurement, with the result of the named objective if the experiment has it.
 func canaryMeasurement(c *report.Canary, m report.Measurement) g.Node {
-	class, result := "", g.Node(nil)
+	class := ""
+	result := g.Node(nil)
 	if i := slices.IndexFunc(c.Objectives, func(o v1alpha1.ObjectiveStatus) bool { return o.Name == m.Objective }); i >= 0 {
 		o := c.Objectives[i]
 		class = strings.ToLower(string(o.Result))
@@ -67,12 +68,15 @@ func scaleOf(c *report.Canary) timeScale {
 	for _, e := range c.Timeline {
 		all = append(all, e.Time.Time)
 	}
+
 	for _, harm := range c.Harms() {
 		for _, p := range harm.Periods {
 			all = append(all, p.Start.Time, p.End.Time)
 		}
 	}
-	from, to := slices.MinFunc(all, time.Time.Compare), slices.MaxFunc(all, time.Time.Compare)
+
+	from := slices.MinFunc(all, time.Time.Compare)
+	to := slices.MaxFunc(all, time.Time.Compare)
 	span := min(to.Sub(from), 30*24*time.Hour) // bounds the arithmetic if a clock was far off
 	s := timeScale{origin: origin, from: from.Add(-span / 12), to: from.Add(span + span/12)}
 	for _, n := range []time.Duration{1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600} {
@@ -81,6 +85,7 @@ func scaleOf(c *report.Canary) timeScale {
 			return s
 		}
 	}
+
 	s.tick = (span / 4).Truncate(time.Hour)
 	return s
 }
@@ -133,6 +138,7 @@ func failoverTimeline(c *report.Canary, lasted time.Duration) g.Node {
 	if len(c.Timeline) == 0 {
 		return nil
 	}
+
 	s := scaleOf(c)
 	lanes := g.Map(c.Timeline, func(e v1alpha1.FailoverEvent) g.Node {
 		x := s.x(e.Time.Time)
@@ -147,6 +153,7 @@ func failoverTimeline(c *report.Canary, lasted time.Duration) g.Node {
 		up := g.If(harm.Watched, s.bar("up", s.from, s.to))
 		lanes = append(lanes, s.lane(harm.Title, harm.Detail, harm.Value, up, s.bars("down", harm.Periods)))
 	}
+
 	labels := g.Map(s.ticks(), s.label)
 	return g.Group{
 		h.H3(g.Text("Failover timeline")),

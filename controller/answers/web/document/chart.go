@@ -19,8 +19,12 @@ import (
 // The size of a chart in SVG units, which equal pixels. A wide screen shows more charts per row, not
 // larger ones.
 const (
-	chartWidth, chartHeight                   = 340, 150
-	chartLeft, chartRight, chartTop, chartEnd = 56, 332, 8, 128
+	chartWidth  = 340
+	chartHeight = 150
+	chartLeft   = 56
+	chartRight  = 332
+	chartTop    = 8
+	chartEnd    = 128
 )
 
 // chart contains the computed layout of one chart.
@@ -61,6 +65,7 @@ func targetCharts(t *report.Target, r *report.Report) []chart {
 	if len(t.Steps) == 0 {
 		return nil
 	}
+
 	a := axis{from: r.From, to: max(r.To, r.From+1)}
 	for _, c := range charts {
 		var curves []curve
@@ -71,6 +76,7 @@ func targetCharts(t *report.Target, r *report.Report) []chart {
 		d.Label = cmp.Or(strings.Join(t.Changed(c.lines...), "; "), d.Label)
 		out = append(out, d)
 	}
+
 	if d := loadChart(t, a, r.Lasted); len(d.Lines) > 0 {
 		out = slices.Insert(out, 2, d)
 	}
@@ -98,6 +104,7 @@ func (a axis) chart(title string, lasted float64, curves ...curve) chart {
 	for _, c := range curves {
 		a.top = max(a.top, c.peak())
 	}
+
 	of := curves[0].of
 	a.top = ceiling(of, a.top)
 	d.Label = title
@@ -107,9 +114,11 @@ func (a axis) chart(title string, lasted float64, curves ...curve) chart {
 			d.Label += "; " + strings.TrimSpace(c.name+" at most "+of.Text(measure.Figures{of: c.peak()}))
 		}
 	}
+
 	for _, share := range []float64{0, 0.5, 1} {
 		d.Up = append(d.Up, tick{coordinate(a.y(a.top * share)), of.Text(measure.Figures{of: a.top * share})})
 	}
+
 	d.Along = a.timeTicks()
 	return d
 }
@@ -157,6 +166,7 @@ func (a axis) timeTicks() []tick {
 			break
 		}
 	}
+
 	var out []tick
 	for at := math.Ceil(a.from/step) * step; at <= a.to && len(out) <= 2*most; at += step {
 		// A label at the right edge would be clipped.
@@ -172,10 +182,13 @@ func formatOffset(s float64) string {
 	if s == 0 {
 		return "0"
 	}
+
 	sign := "+"
 	if s < 0 {
-		sign, s = "−", -s
+		sign = "−"
+		s = -s
 	}
+
 	switch {
 	case s >= 3600 && math.Mod(s, 1800) == 0:
 		return sign + units.Number(s/3600) + " h"
@@ -197,6 +210,7 @@ func ceiling(f measure.Figure, v float64) float64 {
 	if v <= 0 || math.IsInf(v, 0) || math.IsNaN(v) {
 		return 1
 	}
+
 	size := math.Pow(10, math.Floor(math.Log10(v/unit)))
 	for _, n := range []float64{1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10} {
 		if n*size*unit >= v*(1-1e-6) { // a float32 can be a little above a round value
@@ -236,6 +250,7 @@ func (c chart) draw() g.Node {
 	if len(c.Lines) == 0 {
 		return nil
 	}
+
 	// shape builds an element from attribute names and values. An odd last argument is its text.
 	shape := func(name string, attributes ...string) g.Node {
 		var in g.Group
@@ -247,7 +262,8 @@ func (c chart) draw() g.Node {
 		}
 		return g.El(name, in)
 	}
-	return h.SVG(g.Attr("viewBox", fmt.Sprintf("0 0 %d %d", chartWidth, chartHeight)), h.Role("img"), h.Aria("label", cmp.Or(c.Label, c.Title)),
+	return h.SVG(g.Attr("viewBox", fmt.Sprintf("0 0 %d %d", chartWidth, chartHeight)), h.Role("img"),
+		h.Aria("label", cmp.Or(c.Label, c.Title)),
 		shape("rect", "class", "fault", "x", c.Fault, "y", coordinate(chartTop), "width", c.Width, "height", coordinate(chartEnd-chartTop)),
 		g.Map(c.Up, func(t tick) g.Node {
 			return g.Group{

@@ -62,17 +62,21 @@ var outcomes = map[string]string{
 func planSummary(r *report.Report) g.Node {
 	var lasted g.Node
 	if !r.Began.IsZero() {
-		lasted = pair("Duration", g.Textf("%s from ", units.Seconds(r.Lasted)), moment(r.Began, DateTimeLayout), g.Text(", "+units.Counted(r.Hits, "hit")))
+		lasted = pair("Duration", g.Textf("%s from ", units.Seconds(r.Lasted)), moment(r.Began, DateTimeLayout),
+			g.Text(", "+units.Counted(r.Hits, "hit")))
 	}
+
 	var template g.Node
 	if r.Scenario != nil && r.Scenario.Template != "" {
 		template = pair("Template", g.Text(r.Scenario.Template))
 	}
+
 	by := pair("Requested by", g.Text(cmp.Or(r.Plan.RequestedBy, "unknown user")))
 	var approved g.Node
 	if len(r.Plan.ApprovedBy) > 0 {
 		approved = pair("Approved by", g.Text(strings.Join(r.Plan.ApprovedBy, ", ")))
 	}
+
 	return h.Dl(
 		impacts(r.Verdict.Server.InStatus(), r.Verdict.Clients.InStatus()),
 		by,
@@ -82,7 +86,8 @@ func planSummary(r *report.Report) g.Node {
 		pair("Planned", g.Textf("%s on %s, policy %s", units.Seconds(r.Plan.Seconds), r.Plan.Target, r.Plan.Policy)),
 		lasted,
 		g.If(r.CutShort != "", pair("Cut short", g.Text(r.CutShort))),
-		pair("Failure handling", g.Textf("On control loss: %s. On agent restart: %s. On container restart: %s.", r.Plan.OnControlLoss, r.Plan.OnAgentRestart, r.Plan.OnContainerRestart)),
+		pair("Failure handling", g.Textf("On control loss: %s. On agent restart: %s. On container restart: %s.", r.Plan.OnControlLoss,
+			r.Plan.OnAgentRestart, r.Plan.OnContainerRestart)),
 	)
 }
 
@@ -112,6 +117,7 @@ func guardTable(r *report.Report) g.Node {
 	if len(r.Guards) == 0 {
 		return nil
 	}
+
 	return g.Group{
 		h.H3(g.Text("Guards")),
 		table("figures", []string{"Instance", "Metric", "Limit", "Worst", "Within limit"}, g.Map(r.Guards, func(x report.Guard) g.Node {
@@ -139,19 +145,24 @@ func clusterSection(r *report.Report, c report.Cluster) g.Node {
 
 // targetSection renders the results of one target.
 func targetSection(r *report.Report, t report.Target) g.Node {
-	role, cluster, ended, message := "instance", "", "", g.Node(nil)
+	role := "instance"
+	cluster := ""
+	ended := ""
+	message := g.Node(nil)
 	if t.Role != "" {
 		role = t.Role
 	}
 	if t.Cluster != "" {
 		cluster = " of " + t.Cluster
 	}
+
 	if t.Reason != "" {
 		ended = " (end reason: " + t.Reason + ")"
 	}
 	if t.Message != "" {
 		message = h.P(g.Text(t.Message))
 	}
+
 	after := "The rollback was not verified"
 	switch {
 	case t.Recovered:
@@ -159,10 +170,12 @@ func targetSection(r *report.Report, t report.Target) g.Node {
 	case t.Reason == "done":
 		after = "This fault cannot be rolled back"
 	}
+
 	return h.Section(
 		h.H2(g.Text(t.Pod)),
 		soft("%s%s on %s", role, cluster, t.Node),
-		h.P(h.B(g.Textf("Recovery: %s.", t.RecoveryText())), g.Textf(" The fault had %s%s. %s.", units.Counted(t.Hits, "hit"), ended, after)),
+		h.P(h.B(g.Textf("Recovery: %s.", t.RecoveryText())),
+			g.Textf(" The fault had %s%s. %s.", units.Counted(t.Hits, "hit"), ended, after)),
 		message,
 		chartGrid(targetCharts(&t, r)),
 		targetFigures(&t),
@@ -174,15 +187,21 @@ func targetSection(r *report.Report, t report.Target) g.Node {
 // targetFigures compares the averages before, during and after the fault.
 func targetFigures(t *report.Target) g.Node {
 	var rows g.Group
-	for _, f := range slices.Concat([]measure.Figure{measure.Rate, measure.P50, measure.P99, measure.Errors, measure.Abandoned}, report.LoadFigures(),
-		[]measure.Figure{measure.DiskReads, measure.RoundTrip, measure.Retransmissions, measure.Resets, measure.FailedConnects, measure.Lag, measure.Connections, measure.CPU, measure.MemoryInUse}) {
+	for _, f := range slices.Concat([]measure.Figure{measure.Rate, measure.P50, measure.P99, measure.Errors, measure.Abandoned},
+		report.LoadFigures(),
+		[]measure.Figure{
+			measure.DiskReads, measure.RoundTrip, measure.Retransmissions, measure.Resets, measure.FailedConnects, measure.Lag,
+			measure.Connections, measure.CPU, measure.MemoryInUse,
+		}) {
 		_, b := t.Before.Least(f)
 		_, d := t.During.Least(f)
 		_, a := t.After.Least(f)
 		if b || d || a {
-			rows = append(rows, h.Tr(h.Th(g.Text(report.FigureTitle(f))), cell(f.Text(t.Before)), cell(f.Text(t.During)), cell(f.Text(t.After))))
+			rows = append(rows,
+				h.Tr(h.Th(g.Text(report.FigureTitle(f))), cell(f.Text(t.Before)), cell(f.Text(t.During)), cell(f.Text(t.After))))
 		}
 	}
+
 	if len(rows) == 0 {
 		return nil
 	}
@@ -199,7 +218,8 @@ func Findings(all []report.Finding) g.Node {
 		if f.Next != "" {
 			next = h.P(g.Textf("Next step: %s.", f.Next))
 		}
-		return h.Div(h.Class("finding"), h.B(g.Text(f.Title)), g.Text(" "), h.Small(g.Textf("(%s)", f.Severity)), list("", f.Evidence, g.Text), next)
+		return h.Div(h.Class("finding"), h.B(g.Text(f.Title)), g.Text(" "), h.Small(g.Textf("(%s)", f.Severity)),
+			list("", f.Evidence, g.Text), next)
 	})}
 }
 

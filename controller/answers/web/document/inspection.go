@@ -141,7 +141,8 @@ func (p inspectionPage) cluster(c query.InspectedCluster, open bool) g.Node {
 	if c.Audit != nil {
 		scores += fmt.Sprintf(", audit %d of 100", c.Audit.Score)
 		changes = p.changes(c.Audit)
-		read = g.If(!c.Audit.ReadAt.IsZero(), soft("The servers were read at %s or later.", c.Audit.ReadAt.In(p.zone).Format(DateTimeLayout)))
+		read = g.If(!c.Audit.ReadAt.IsZero(),
+			soft("The servers were read at %s or later.", c.Audit.ReadAt.In(p.zone).Format(DateTimeLayout)))
 	}
 
 	return h.Details(h.Class("cluster"), g.If(open, g.Attr("open")),

@@ -18,8 +18,10 @@ func loadChart(t *report.Target, a axis, lasted float64) chart {
 		}
 		a.top = max(a.top, totals[i].Figures[measure.Load])
 	}
+
 	d := a.chart("Load by wait class", lasted, curve{of: measure.Load, steps: totals})
-	d.Label, d.Lines = strings.Join(t.Changed(report.LoadFigures()...), "; "), nil
+	d.Label = strings.Join(t.Changed(report.LoadFigures()...), "; ")
+	d.Lines = nil
 	a.top = ceiling(measure.Load, a.top)
 	for i, area := range (Plot{a}).Stack(t.Steps, report.LoadFigures()) {
 		if class := state.WaitClasses()[i]; area != "" {

@@ -28,7 +28,8 @@ func (p Plot) Line(steps []measure.Step, f measure.Figure) string { return p.axi
 
 // Stack returns an area for each metric, on top of those before it. That of a metric without a positive value is "".
 func (p Plot) Stack(steps []measure.Step, figures []measure.Figure) (areas []string) {
-	a, below := p.axis, make([]float64, len(steps))
+	a := p.axis
+	below := make([]float64, len(steps))
 	for _, f := range figures {
 		var b strings.Builder
 		for i, s := range steps {

@@ -19,12 +19,14 @@ func roleCharts(c *report.Cluster, r *report.Report) []chart {
 	if len(shown) == 0 {
 		return nil
 	}
+
 	// If there are too many members, show those with the most role changes.
 	slices.SortStableFunc(shown, func(a, b report.Member) int { return cmp.Compare(len(b.Roles), len(a.Roles)) })
 	shown = shown[:min(len(shown), maxRows)]
 	slices.SortStableFunc(shown, func(a, b report.Member) int { return cmp.Compare(a.Pod, b.Pod) })
 	a := axis{from: r.From, to: max(r.To, r.From+1), top: float64(len(shown))}
-	primary, replica := line{"primary", "a", ""}, line{"replica", "b", ""}
+	primary := line{"primary", "a", ""}
+	replica := line{"replica", "b", ""}
 	d := chart{Title: "Roles", Fault: coordinate(a.x(0)), Width: coordinate(max(2, a.x(r.Lasted)-a.x(0))), Along: a.timeTicks()}
 	var labels []string
 	for i, m := range shown {
@@ -38,6 +40,7 @@ func roleCharts(c *report.Cluster, r *report.Report) []chart {
 			if until <= a.from || s.At >= a.to {
 				continue
 			}
+
 			path := fmt.Sprintf("M%s %sH%s", coordinate(a.x(s.At)), row, coordinate(a.x(until)))
 			switch s.Role {
 			case report.Primary:
@@ -48,11 +51,13 @@ func roleCharts(c *report.Cluster, r *report.Report) []chart {
 			labels = append(labels, fmt.Sprintf("%s %s from %s", m.Pod, s.Role, formatOffset(max(s.At, a.from))))
 		}
 	}
+
 	for _, l := range []line{primary, replica} {
 		if l.Path != "" {
 			d.Lines = append(d.Lines, l)
 		}
 	}
+
 	d.Label = strings.Join(labels, "; ")
 	return []chart{d}
 }

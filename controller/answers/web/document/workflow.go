@@ -22,11 +22,13 @@ func WriteWorkflow(d *report.Drill, w io.Writer) error {
 	if class == "" {
 		class = "unknown"
 	}
+
 	var took g.Node
 	by := pair("Requested by", g.Text(cmp.Or(d.RequestedBy, "unknown user")))
 	if !d.Began.IsZero() {
 		took = pair("Duration", g.Text(between(d.Began, d.Ended)+" from "), moment(d.Began, DateTimeLayout))
 	}
+
 	page := htmlDocument(d.Name+": "+d.Phase,
 		h.Header(
 			h.Small(g.Textf("Chaos workflow in namespace %s", d.Namespace)),
@@ -57,10 +59,13 @@ func between(began, ended time.Time) string {
 }
 
 func stepRow(s report.DrillStep) g.Node {
-	state, at := "not started", g.Node(nil)
+	state := "not started"
+	at := g.Node(nil)
 	if s.State != "" {
-		state, at = strings.ToLower(s.State), moment(s.Began, time.TimeOnly)
+		state = strings.ToLower(s.State)
+		at = moment(s.Began, time.TimeOnly)
 	}
+
 	message := ""
 	if s.ApprovedBy != "" {
 		message = ", approved by " + s.ApprovedBy
@@ -73,10 +78,12 @@ func stepRow(s report.DrillStep) g.Node {
 
 // experimentSection renders the summary of an experiment and the location of its full report.
 func experimentSection(x report.DrillExperiment, namespace, step string) g.Node {
-	verdict, message := x.Phase, x.Text
+	verdict := x.Phase
+	message := x.Text
 	var objectives, proves, own g.Node
 	if v := x.Verdict; v != nil {
-		verdict, message = string(v.Outcome), v.Message
+		verdict = string(v.Outcome)
+		message = v.Message
 		found := func(title string, d *crdtypes.Duration, measured bool) g.Node {
 			if d == nil {
 				return pair(title, g.Text("unknown"))
@@ -96,6 +103,7 @@ func experimentSection(x report.DrillExperiment, namespace, step string) g.Node 
 			}),
 		}
 	}
+
 	if x.Proves != "" {
 		proves = pair("Hypothesis", commands(x.Proves))
 	}
@@ -105,6 +113,7 @@ func experimentSection(x report.DrillExperiment, namespace, step string) g.Node 
 	if x.ReportURL != "" {
 		own = g.Group{own, pair("Archived at", g.Text(x.ReportURL))}
 	}
+
 	return h.Section(
 		h.H2(g.Text(x.Name)),
 		soft("step %s", step),

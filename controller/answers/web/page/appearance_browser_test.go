@@ -42,7 +42,9 @@ func TestOnlyAProblemHasAColorInABrowser(t *testing.T) {
 	healthy := shop(withPlan("Index Scan"))
 	healthy.Drills = drills(t)
 	healthy.Fleet = func(_ context.Context, f *page.Fleet) error {
-		f.Instances = []query.InstanceState{{Namespace: "shop", Pod: "a", Database: "d", Health: "ok"}, {Namespace: "shop", Pod: "b", Database: "d"}}
+		f.Instances = []query.InstanceState{
+			{Namespace: "shop", Pod: "a", Database: "d", Health: "ok"}, {Namespace: "shop", Pod: "b", Database: "d"},
+		}
 		return nil
 	}
 	well := serve(t, healthy, noon).url
@@ -74,7 +76,8 @@ func TestChartsAreInProportionInABrowser(t *testing.T) {
 		}
 		for i := range 20 {
 			at := timestamppb.New(noon.Add(-time.Duration(5+2*i) * time.Minute))
-			r.Explain.Changes = append(r.Explain.Changes, &agentpb.RecordedChange{Time: at, Kind: "statement", Detail: fmt.Sprint("ad hoc ", i)})
+			r.Explain.Changes = append(r.Explain.Changes,
+				&agentpb.RecordedChange{Time: at, Kind: "statement", Detail: fmt.Sprint("ad hoc ", i)})
 		}
 	})
 

@@ -33,10 +33,12 @@ func commitmentBar(l query.Commitment) g.Node {
 	if l.Level != "" && l.Level != "free" {
 		above = ", above the " + l.Level + " threshold"
 	}
+
 	class := ""
 	if isOverloaded(l) {
 		class = "bad"
 	}
+
 	lines := fmt.Sprintf("thresholds at %.0f, %.0f and %.0f %%", 100*l.Blue, 100*l.Yellow, 100*l.Red)
 	return h.Div(
 		h.Small(g.Text(label), h.B(h.Class(class), g.Text(above)), g.Text("; "+lines)),
@@ -56,6 +58,7 @@ func nodeProblems(n *query.NodeState) string {
 	if poolConflict(n) != "" {
 		return poolConflict(n)
 	}
+
 	var out []string
 	for _, l := range n.Lines {
 		if isOverloaded(l) {

@@ -19,7 +19,8 @@ import (
 func whole(t *testing.T, m page.Main) string {
 	t.Helper()
 	var b strings.Builder
-	require.NoError(t, page.Frame{User: "system:serviceaccount:core-banking:dba", Now: noon, Access: page.SeesNodes | page.SeesDrills}.Write(&b, m))
+	require.NoError(t,
+		page.Frame{User: "system:serviceaccount:core-banking:dba", Now: noon, Access: page.SeesNodes | page.SeesDrills}.Write(&b, m))
 	sheet := `<link rel="stylesheet" href="/style.css">`
 	require.Contains(t, b.String(), sheet)
 	return strings.Replace(b.String(), sheet, "<style>"+page.Stylesheet()+"</style>", 1)
@@ -32,7 +33,9 @@ func TestInABrowser(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(kinds)) {
 		require.NoError(t, kinds[name].Render(&all))
 	}
-	document := regexp.MustCompile(`(?s)<main>.*</main>`).ReplaceAllLiteralString(whole(t, kinds["/nodes"]), "<main>"+all.String()+"</main>")
+
+	document := regexp.MustCompile(`(?s)<main>.*</main>`).ReplaceAllLiteralString(whole(t, kinds["/nodes"]),
+		"<main>"+all.String()+"</main>")
 	for _, width := range []int{1280, 390} {
 		var got struct {
 			Width  int      `json:"width"`

@@ -119,7 +119,8 @@ func recreationTable(loss *query.Loss) dataTable {
 	}
 
 	for _, pod := range loss.Pods {
-		t.add(linkCell(fitAddress(pod.Namespace, pod.Pod), pod.Namespace+"/"+pod.Pod), textCell(pod.Node), fitCell(pod.Verdict), textCell(pod.Reason))
+		t.add(linkCell(fitAddress(pod.Namespace, pod.Pod), pod.Namespace+"/"+pod.Pod), textCell(pod.Node), fitCell(pod.Verdict),
+			textCell(pod.Reason))
 	}
 
 	return t

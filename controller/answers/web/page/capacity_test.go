@@ -39,7 +39,6 @@ func growingVolume() query.UsageHistory {
 
 func TestTrendChartContinuesThePeaksToTheCapacity(t *testing.T) {
 	steps := trendChart(growingVolume(), capacityTime).steps
-
 	require.EqualValues(t, 70<<30, steps[69].Figures[measure.MemoryInUse])
 	require.NotContains(t, steps[69].Figures, expectedFigure)
 	require.NotContains(t, steps[70].Figures, measure.MemoryInUse)
@@ -50,7 +49,6 @@ func TestTrendChartContinuesThePeaksToTheCapacity(t *testing.T) {
 
 func TestCapacityPageAsksForItsScopeAndKeepsNamesAsText(t *testing.T) {
 	history := growingVolume()
-
 	reply := &query.Capacity{
 		Time:      capacityTime,
 		Histories: []query.UsageHistory{history},

@@ -38,7 +38,6 @@ func renderWhatIf[Reply any](t *testing.T, address, answer string) (html string,
 
 func TestFitPageKeepsAWrongSizeInItsForm(t *testing.T) {
 	const answer = "{inPlace: {node: n1, verdict: does-not-fit, reason: <b>full}, nodes: [{node: n2, verdict: fits}]}"
-
 	html, asked := renderWhatIf[query.Fit](t, "/capacity/fit?namespace=shop&pod=pod/orders-0&memory=64+Gi", answer)
 	require.Equal(t, "64Gi", asked.Fit.Memory.String())
 	require.Contains(t, html, "orders-0 cannot grow in place. It can move to 1 other node.")
@@ -52,14 +51,14 @@ func TestFitPageKeepsAWrongSizeInItsForm(t *testing.T) {
 
 func TestLossPageLeadsFromEachLossToItsShards(t *testing.T) {
 	const loss = "{without: zone=a, verdict: outage, shards: [{namespace: shop, policy: orders, shard: s1, writes: stop, reason: no quorum}]}"
-
 	html, asked := renderWhatIf[query.Losses](t, "/capacity/loss?namespace=shop", "{databases: 1, checked: 3, losses: ["+loss+"]}")
 	require.Equal(t, query.Each, asked.Without)
 	require.Contains(t, html, "survive 2 of 3 losses (1 outage). Scope: namespace shop.")
 	require.Contains(t, html, "shard orders/s1: no quorum")
 	require.Contains(t, html, "capacity/loss?namespace=shop&amp;without=zone%3Da")
 
-	html, asked = renderWhatIf[query.Losses](t, "/capacity/loss?namespace=shop&without=zone%3Da", "{databases: 1, checked: 1, losses: ["+loss+"]}")
+	html, asked = renderWhatIf[query.Losses](t, "/capacity/loss?namespace=shop&without=zone%3Da",
+		"{databases: 1, checked: 1, losses: ["+loss+"]}")
 	require.Equal(t, "zone=a", asked.Without)
 	require.Contains(t, html, "shop/orders/s1")
 	require.Contains(t, html, "Without zone=a: outage.")

@@ -109,12 +109,15 @@ func (c chart) paths(plot document.Plot) (paths, legend g.Group) {
 	for _, s := range c.areas {
 		stacked = append(stacked, s.figure)
 	}
+
 	for i, path := range plot.Stack(c.steps, stacked) {
 		add(c.areas[i], path)
 	}
+
 	for _, s := range c.lines {
 		add(s, plot.Line(c.steps, s.figure))
 	}
+
 	add(series{name: c.view.compare + " before", class: "earlier"}, plot.Line(c.earlier, c.unit))
 	return paths, legend
 }
@@ -123,7 +126,8 @@ func (c chart) paths(plot document.Plot) (paths, legend g.Group) {
 func (c chart) gaps() (all g.Group) {
 	// The step in progress is no gap.
 	const shortest = 15
-	length, end := c.view.length().Seconds(), 0.0
+	length := c.view.length().Seconds()
+	end := 0.0
 	gapUntil := func(at float64) {
 		if at-end <= shortest {
 			return
@@ -139,6 +143,7 @@ func (c chart) gaps() (all g.Group) {
 			end = max(0, s.End())
 		}
 	}
+
 	gapUntil(length)
 	return all
 }
@@ -148,8 +153,10 @@ func (c chart) valueAxis(top float64) (all g.Group) {
 	if c.wide {
 		parts = roundParts(top)
 	}
+
 	for i := 0.0; i <= parts; i++ {
-		y, label := percent(1-i/parts), valueText(c.unit, top*i/parts)
+		y := percent(1 - i/parts)
+		label := valueText(c.unit, top*i/parts)
 		if i == 0 {
 			label = "0"
 		}
@@ -172,11 +179,17 @@ func roundParts(top float64) float64 {
 }
 
 func (c chart) timeAxis() (all g.Group) {
-	const s, m, hour = time.Second, time.Minute, time.Hour
-	v, ticks := c.view, time.Duration(4)
+	const (
+		s    = time.Second
+		m    = time.Minute
+		hour = time.Hour
+	)
+	v := c.view
+	ticks := time.Duration(4)
 	if c.wide {
 		ticks = 12
 	}
+
 	var step time.Duration
 	for _, step = range []time.Duration{
 		10 * s, 30 * s, m, 2 * m, 5 * m, 15 * m, 30 * m, hour, 2 * hour, 6 * hour, 12 * hour, day, 2 * day, 4 * day,
@@ -186,9 +199,11 @@ func (c chart) timeAxis() (all g.Group) {
 			break
 		}
 	}
+
 	year, month, first := v.from.Date()
 	for n := 0; ; n += int(step.Seconds()) {
-		t, layout := time.Date(year, month, first, 0, 0, n, 0, v.from.Location()), "15:04"
+		t := time.Date(year, month, first, 0, 0, n, 0, v.from.Location())
+		layout := "15:04"
 		switch {
 		case v.position(t) > 0.98:
 			return all
@@ -210,6 +225,7 @@ func (c chart) data() g.Node {
 	for _, s := range all {
 		names = append(names, [2]string{s.name, s.class})
 	}
+
 	var rows [][]any
 	for _, step := range c.steps {
 		start := c.view.from.Add(time.Duration(step.At * float64(time.Second)))
@@ -223,6 +239,7 @@ func (c chart) data() g.Node {
 		}
 		rows = append(rows, row)
 	}
+
 	data, _ := json.Marshal(map[string]any{ // all numbers are finite
 		"from": c.view.from.Unix(), "seconds": c.view.length().Seconds(), "series": names, "steps": rows,
 	})
@@ -237,6 +254,7 @@ func sparkline(values []float32, top float32) g.Node {
 	if len(values) == 0 || slices.Max(values) < 0 {
 		return nil
 	}
+
 	const height = 24
 	highest := slices.Max(values)
 	var path strings.Builder
@@ -245,6 +263,7 @@ func sparkline(values []float32, top float32) g.Node {
 			fmt.Fprintf(&path, "M%d %dv-%.0fh3V%[2]dz", 4*i, height, max(1, height*v/max(highest, top, 1e-6)))
 		}
 	}
+
 	return shape("svg", "spark",
 		g.Group{g.El("title", g.Text("Load, at most "+number(float64(highest)))), shape("path", "", nil, "d", path.String())},
 		"viewBox", fmt.Sprint(0, 0, 4*len(values), height), "preserveAspectRatio", "none", "role", "img")

@@ -274,7 +274,8 @@ func (p comparisonReport) losses() g.Node {
 
 	clients := dataTable{title: "Clients that did not return", columns: []string{"Client", "State", "Last seen"}}
 	for _, c := range p.report.Clients {
-		clients.add(textCell(c.Name()), textCell(capitalized(c.Fate())), cell{g.Text(p.clock(c.LastSeen)), true, c.LastSeen.Sub(p.from).Seconds()})
+		clients.add(textCell(c.Name()), textCell(capitalized(c.Fate())),
+			cell{g.Text(p.clock(c.LastSeen)), true, c.LastSeen.Sub(p.from).Seconds()})
 	}
 
 	copies := dataTable{title: "Lost copies", columns: []string{"Pod", "Shard", "Reason"}}

@@ -68,7 +68,8 @@ func TestAnExportedComparisonHasEveryPart(t *testing.T) {
 	assert.NotContains(t, b.String(), markup)
 	assert.NotContains(t, b.String(), "href=", "the file stands alone")
 	for _, part := range []string{
-		"Worse", "about 12 s are missing", "Own time per call", "9×", "Index Scan", "Seq Scan", "deployment/batch", "orders-2", "New errors",
+		"Worse", "about 12 s are missing", "Own time per call", "9×", "Index Scan", "Seq Scan", "deployment/batch", "orders-2",
+		"New errors",
 	} {
 		assert.Contains(t, b.String(), part)
 	}

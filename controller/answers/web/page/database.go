@@ -13,7 +13,10 @@ import (
 )
 
 // A statement is highlighted from a spread of unevenFactor, if it has notableShare of the heaviest one's load.
-const unevenFactor, notableShare = 3, 0.05
+const (
+	unevenFactor = 3
+	notableShare = 0.05
+)
 
 // databasePage shows the gateways, shards and statements of one database in one period.
 type databasePage struct {
@@ -50,7 +53,8 @@ func (s Source) databasePage(ctx context.Context, r request) (Main, error) {
 func (p databasePage) ofMember(name string) view {
 	v := p.view
 	pod, container, _ := strings.Cut(name, "/")
-	v.database, v.pod = "", pod
+	v.database = ""
+	v.pod = pod
 	if container != "" {
 		v.server = name
 	}
@@ -64,10 +68,12 @@ func (p databasePage) header() g.Node {
 			engines = append(engines, m.Engine)
 		}
 	}
+
 	title := text(p.Name)
 	if p.digest != "" {
 		title = g.Group{p.ofDigest("").link(title), text("Statement " + p.digest)}
 	}
+
 	return h.Header(h.Class("title"),
 		h.H1(p.fleetLink(), title), note(joined(strings.Join(engines, ", "), p.Size())), p.databaseLinks())
 }
@@ -93,6 +99,7 @@ func (p databasePage) verdict() g.Node {
 			return x.Finding == f.Finding || x.Member == f.Member && f.Member != "" || !p.Counts(x.Finding.Value)
 		})
 	}
+
 	for _, f := range rest[:min(len(rest), maxMentioned)] {
 		label := "Also: "
 		if p.live && f.Finding.Value.GetUntil() != nil {
@@ -102,6 +109,7 @@ func (p databasePage) verdict() g.Node {
 		}
 		lines = append(lines, h.P(h.B(g.Text(label)), text(f.Title())))
 	}
+
 	return h.Section(h.Class("card answer "+printable(level)),
 		h.Div(badge(level), h.H2(text(capitalized(title))), h.Small(g.Text(when))), lines,
 		g.If(p.Omissions() != "", note(p.Omissions())), p.missingData(), p.wideningNote())
@@ -121,7 +129,8 @@ func (p databasePage) missingData() g.Node {
 }
 
 func (p databasePage) explanation(x query.MemberFinding) g.Node {
-	f, member := x.Finding.Value, p.ofMember(x.Member)
+	f := x.Finding.Value
+	member := p.ofMember(x.Member)
 	member.export = member.export || x.Member == "" // a statement's page belongs to a member
 	buttons := g.Group{
 		member.statementButton(partsOf(f).digest), member.findingRecords(f), member.wholeIncidentButton(f),

@@ -19,7 +19,8 @@ const (
 	// heatRows limits the rows. The last one then has the highest value of all remaining shards.
 	heatRows = 12
 	// heatRowPixels is the height of a row, and heatLabelBytes what fits beside it.
-	heatRowPixels, heatLabelBytes = 22, 16
+	heatRowPixels  = 22
+	heatLabelBytes = 16
 )
 
 type heatRow struct {
@@ -38,12 +39,14 @@ func (p databasePage) heatRows(values func(query.Shard) []float32) (rows []heatR
 	if len(shards) > heatRows {
 		shards = p.WorstShards()
 	}
+
 	for _, s := range shards {
 		rows = append(rows, heatRow{printable(s.Label()), values(s)})
 	}
 	if len(rows) <= heatRows {
 		return rows
 	}
+
 	rest := rows[heatRows-1:]
 	highest := slices.Clone(rest[0].values)
 	for _, row := range rest {
@@ -61,11 +64,13 @@ func (p databasePage) heatMap(title string, values func(query.Shard) []float32) 
 	if top == 0 {
 		return nil
 	}
+
 	var labels g.Group
 	for i, row := range rows {
 		labels = append(labels, shape("text", "value", g.Text(labelEnd(row.label)),
 			"x", "-6", "y", percent((float64(i)+0.5)/float64(len(rows))), "dy", "4"))
 	}
+
 	c := heatChart(p.between(p.From, p.To), rows)
 	return h.Figure(h.Class("chart heat"),
 		h.FigCaption(h.B(g.Text(title)), h.Span(g.Text("0"), h.I(h.Class("scale")), g.Text(number(float64(top)))),
@@ -102,6 +107,7 @@ func heatChart(axis view, rows []heatRow) chart {
 	for i := range rows[0].values {
 		c.steps = append(c.steps, measure.Step{At: float64(i) * length, Seconds: length, Figures: measure.Figures{}})
 	}
+
 	for _, row := range rows {
 		figure := measure.Figure("shard " + row.label)
 		c.lines = append(c.lines, series{figure: figure, name: row.label})
@@ -126,10 +132,12 @@ func heatCells(rows []heatRow, top float32) g.Node {
 			}
 		}
 	}
+
 	var paths g.Group
 	for level := range shades {
 		paths = append(paths, shape("path", fmt.Sprint("shade shade", level), nil, "d", shades[level].String()))
 	}
+
 	return shape("svg", "", append(paths, shape("path", "border", nil, "d", borders.String())),
 		"viewBox", fmt.Sprint(0, 0, len(rows[0].values), len(rows)), "preserveAspectRatio", "none")
 }

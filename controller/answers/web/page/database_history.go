@@ -43,14 +43,18 @@ func (p databasePage) seriesSteps() (steps []measure.Step) {
 
 // traffic renders the controls, and the calls, latency and errors over time.
 func (p databasePage) traffic() g.Node {
-	main, where := p.ShardSeries, "shards"
+	main := p.ShardSeries
+	where := "shards"
 	if main == nil {
-		main, where = p.GatewaySeries, "gateways"
+		main = p.GatewaySeries
+		where = "gateways"
 	}
 	if main == nil {
 		return h.Section(h.Class("card"), p.toolbar(), empty("No statements were measured in this period."))
 	}
-	axis, steps := p.between(p.From, p.To), p.seriesSteps()
+
+	axis := p.between(p.From, p.To)
+	steps := p.seriesSteps()
 	chartOf := func(title string, f measure.Figure) chart {
 		lines := []series{{f, where, "a"}}
 		if p.ShardSeries != nil && p.GatewaySeries != nil {
@@ -59,7 +63,8 @@ func (p databasePage) traffic() g.Node {
 		return chart{view: axis, title: title, unit: f, lines: lines, steps: steps, marks: p.changeMarks(axis, false)}
 	}
 	calls := chartOf("Calls per second", measure.Rate)
-	calls.wide, calls.marks = true, g.Group{p.incidentMarks(axis), p.changeMarks(axis, true)}
+	calls.wide = true
+	calls.marks = g.Group{p.incidentMarks(axis), p.changeMarks(axis, true)}
 	small := func(c chart) g.Node {
 		if drawn := c.draw(); drawn != nil {
 			return drawn
@@ -127,10 +132,13 @@ func (p databasePage) changeMarks(axis view, withLabels bool) (all g.Group) {
 			if failovers != (c.Kind == query.ChangeFailover) || !isMarked(c.Kind) {
 				continue
 			}
-			x, class := axis.position(c.Time), "change"
+
+			x := axis.position(c.Time)
+			class := "change"
 			if failovers {
 				class += " failover"
 			}
+
 			title := g.El("title", text(joined(p.clock(c.Time), c.Member, c.Detail)))
 			mark := g.Group{shape("line", class, title, "x1", percent(x), "x2", percent(x), "y1", "-12", "y2", "100%")}
 			if withLabels && !slices.ContainsFunc(labeled, func(o float64) bool { return max(o-x, x-o) < labelWidth }) {
@@ -153,6 +161,7 @@ func (p databasePage) incidentList() g.Node {
 	if p.WholeHistory {
 		title = "Incidents in the last 14 days"
 	}
+
 	return h.Aside(h.Class("card incidents"),
 		h.H2(g.Text(title), g.If(p.Incidents != nil, h.Small(g.Textf(" (%d)", len(p.Incidents))))),
 		h.Ul(h.Class("events"), g.Map(p.Incidents, item)),

@@ -44,16 +44,20 @@ func (p databasePage) statementByShard() g.Node {
 	for _, s := range p.Shards {
 		add(s.Label(), s.Members)
 	}
+
 	for _, r := range rows {
-		calls, means = calls+r.Activity.CallsPerSecond, append(means, r.Activity.MeanSeconds)
+		calls = calls + r.Activity.CallsPerSecond
+		means = append(means, r.Activity.MeanSeconds)
 	}
+
 	slices.Sort(means)
 	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(b.Activity.Load, a.Activity.Load) })
 	onShards := len(rows)
 	add("(gateway)", p.Gateways)
 	t := dataTable{columns: []string{"Shard", "Member", "Mean", "Load", "Calls/s", "Share of calls", "Errors/s"}}
 	for i, r := range rows {
-		mean, share := meanCell(r.Activity), durationCell(nil)
+		mean := meanCell(r.Activity)
+		share := durationCell(nil)
 		if i < onShards && calls > 0 {
 			share = shareCell(r.Activity.CallsPerSecond / calls)
 			if median := means[(len(means)-1)/2]; median > 0 && r.Activity.MeanSeconds >= unevenFactor*median {
@@ -63,6 +67,7 @@ func (p databasePage) statementByShard() g.Node {
 		t.add(textCell(r.shard), cell{content: g.Group{p.ofMember(r.Name).link(text(r.Name)), h.Small(g.Text(" " + r.Role))}},
 			mean, numberCell(r.Activity.Load), numberCell(r.Activity.CallsPerSecond), share, errorsCell(r.Activity))
 	}
+
 	return g.If(rows != nil, h.Section(h.Class("card by-shard"), h.H2(g.Text("By shard")), t.draw(),
 		note("A member leads to its waits and plans. Rates are those of the time in which the statement was among its heaviest.")))
 }

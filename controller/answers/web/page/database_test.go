@@ -32,8 +32,12 @@ func ledgerDatabase(shards int) *query.Database {
 			Activity: &query.Activity{Load: float64(i)}, Loads: []float32{float32(i), -1}, Calls: []float32{1, -1},
 		})
 	}
-	lost, slow := &d.Shards[0], d.Shards[shards-1]
-	lost.Activity, lost.Members[0].Health, lost.Members[0].Error = nil, "unknown", markup
+
+	lost := &d.Shards[0]
+	slow := d.Shards[shards-1]
+	lost.Activity = nil
+	lost.Members[0].Health = "unknown"
+	lost.Members[0].Error = markup
 	d.Statements = []query.Statement{{
 		Digest: "d1", Text: markup, Loads: make([]float32, shards), Shards: shards, MedianSeconds: 0.001,
 		Slowest: query.Extreme{Shard: slow.Name, Member: slow.Members[0].Name, Value: 0.09},
@@ -67,7 +71,8 @@ func TestADatabaseOverTime(t *testing.T) {
 	require.Contains(t, textAt(t, source, ledgerPath), "No statements were measured")
 
 	outage := &agentpb.Finding{Severity: "critical", Title: "shard s0 has no primary", Since: timestamppb.New(d.From)}
-	d.Incidents, d.MissingHistory = []query.MemberFinding{{Finding: query.Message[*agentpb.Finding]{Value: outage}}}, []string{markup}
+	d.Incidents = []query.MemberFinding{{Finding: query.Message[*agentpb.Finding]{Value: outage}}}
+	d.MissingHistory = []string{markup}
 	d.Changes = []query.Change{{Time: d.From.Add(time.Second), Kind: query.ChangeFailover, Member: "ledger-1", Detail: markup}}
 	d.ShardSeries = &query.Series{
 		Calls: []float32{9, -1}, Latency: []float32{0.002, -1}, Errors: []float32{-1, -1}, Total: &query.Activity{ErrorsUnknown: true},
@@ -105,8 +110,21 @@ func TestADatabaseThatIsDownDiffersFromOneThatHasFailedOver(t *testing.T) {
 	source := page.Source{Fleet: func(_ context.Context, f *page.Fleet) error {
 		add := func(database string, shard query.ShardState) {
 			f.Instances = append(f.Instances,
-				query.InstanceState{Namespace: "shop", Pod: "a", Database: database, Health: "critical", Trouble: "dead", ShardState: shard},
-				query.InstanceState{Namespace: "shop", Pod: "b", Database: database, Health: "ok", ShardState: query.ShardState{Is: "writable"}})
+				query.InstanceState{
+					Namespace:  "shop",
+					Pod:        "a",
+					Database:   database,
+					Health:     "critical",
+					Trouble:    "dead",
+					ShardState: shard,
+				},
+				query.InstanceState{
+					Namespace:  "shop",
+					Pod:        "b",
+					Database:   database,
+					Health:     "ok",
+					ShardState: query.ShardState{Is: "writable"},
+				})
 		}
 		add("healed", query.ShardState{Is: "no-spare-copy", Severity: "warning", Title: "it has failed over"})
 		add("broken", query.ShardState{Is: "no-primary", Severity: "critical", Title: "it has no primary"})

@@ -19,10 +19,13 @@ const unfoldedShards = 4
 
 // topology draws the gateways above the shards. Of a large database, it unfolds the sickest and busiest shards.
 func (p databasePage) topology() g.Node {
-	shown, folded := p.Shards, []query.Shard(nil)
+	shown := p.Shards
+	folded := []query.Shard(nil)
 	if len(shown) > unfoldedShards {
-		shown, folded = p.WorstShards()[:unfoldedShards], p.Shards
+		shown = p.WorstShards()[:unfoldedShards]
+		folded = p.Shards
 	}
+
 	unknown := slices.ContainsFunc(p.Shards, func(s query.Shard) bool { return s.Name == "" })
 	return h.Section(h.Class("card topology"), h.H2(g.Text("Topology")),
 		g.If(len(p.Gateways) > 0, h.Div(h.Class("gateways"), g.Map(p.Gateways, func(m query.Member) g.Node {

@@ -20,16 +20,20 @@ import (
 func (p *instancePage) findings(all []*agentpb.Finding, waiting *agentpb.Blocking) g.Node {
 	var items g.Group
 	for i, f := range all {
-		chain, evidence, parts := f.GetBlocking(), f.GetEvidence(), partsOf(f)
+		chain := f.GetBlocking()
+		evidence := f.GetEvidence()
+		parts := partsOf(f)
 		if f.GetUntil() == nil && (chain != nil || len(parts.unchained) < len(evidence)) {
 			if chain == nil {
 				chain = waiting
 			}
 			waiting = nil
 		}
+
 		if chain != nil {
 			evidence = parts.unchained
 		}
+
 		inVerdict := i == 0 && isProblem(f) && (!p.live || f.GetUntil() == nil)
 		items = append(items, h.Details(h.Class("finding"), g.If(inVerdict || p.export, g.Attr("open")),
 			h.Data("key", fmt.Sprint(f.GetKind(), inVerdict)),
@@ -40,6 +44,7 @@ func (p *instancePage) findings(all []*agentpb.Finding, waiting *agentpb.Blockin
 			g.If(isProblem(f), p.around(f).exportLink("Export this incident")),
 		))
 	}
+
 	// The rest is folded, so that the statements stay near the chart.
 	const unfolded = 2
 	if more := len(items) - unfolded; more > 1 && !p.export {
@@ -66,9 +71,11 @@ var digestMention = regexp.MustCompile(`digest ([0-9a-f]{16})\b`)
 
 // withDigests renders a text in which render replaces each mention of a digest.
 func withDigests(s string, render func(id string) g.Node) (all g.Group) {
-	s, done := printable(s), 0
+	s = printable(s)
+	done := 0
 	for _, at := range digestMention.FindAllStringSubmatchIndex(s, -1) {
-		all, done = append(all, g.Text(s[done:at[0]]), render(s[at[2]:at[3]])), at[1]
+		all = append(all, g.Text(s[done:at[0]]), render(s[at[2]:at[3]]))
+		done = at[1]
 	}
 	return append(all, g.Text(s[done:]))
 }
@@ -115,13 +122,15 @@ func (v view) blockers(b *agentpb.Blocking, advised string) g.Node {
 	if len(rest) == 0 {
 		return nil
 	}
+
 	listed := int32(0)
 	var below func(depth int32) g.Node
 	below = func(depth int32) g.Node {
 		var items g.Group
 		for len(rest) > 0 && rest[0].GetDepth() > depth {
 			link := rest[0]
-			rest, listed = rest[1:], listed+min(link.GetDepth(), 1)
+			rest = rest[1:]
+			listed = listed + min(link.GetDepth(), 1)
 			items = append(items, h.Li(v.session(link, advised), below(link.GetDepth())))
 		}
 		return g.If(items != nil, h.Ul(items))
@@ -131,6 +140,7 @@ func (v view) blockers(b *agentpb.Blocking, advised string) g.Node {
 	if listed < b.GetWaiting() {
 		caption += fmt.Sprintf(", of which %d are listed", listed)
 	}
+
 	if b.GetGuess() {
 		caption += ". This is a guess from open transactions and their tables, which the server has not confirmed"
 	}
@@ -138,14 +148,17 @@ func (v view) blockers(b *agentpb.Blocking, advised string) g.Node {
 }
 
 func (v view) session(link *agentpb.ChainLink, advised string) g.Node {
-	s, name := link.GetSession(), "Unknown session"
+	s := link.GetSession()
+	name := "Unknown session"
 	if s.GetId() != 0 {
 		name = fmt.Sprint("Session ", s.GetId())
 	}
+
 	activity := s.GetState()
 	if s.GetAge() != nil {
 		activity += " for " + seconds(s.GetAge().AsDuration().Seconds())
 	}
+
 	client := joined(prefixed("user ", s.GetUser()), prefixed("database ", s.GetDatabase()), s.GetWorkload(), s.GetClient())
 	return h.Div(
 		h.P(h.B(text(joined(name, s.GetApplication()))), g.Text(" "), text(joined(activity, s.GetWait())),

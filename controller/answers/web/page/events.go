@@ -50,7 +50,8 @@ func (v view) around(f *agentpb.Finding) view {
 		v = v.last((to.Sub(from) + 2*margin).Round(time.Minute))
 	}
 
-	v.digest, v.finding = "", fmt.Sprint(f.GetKind(), ".", from.Unix())
+	v.digest = ""
+	v.finding = fmt.Sprint(f.GetKind(), ".", from.Unix())
 	return v
 }
 
@@ -88,10 +89,15 @@ func (v view) incidentBar(f *agentpb.Finding, title string, target view) g.Node 
 	if !isProblem(f) || to.Before(v.from) || from.After(v.to) {
 		return nil
 	}
-	x, y, height := v.position(from), "-8", "4"
+
+	x := v.position(from)
+	y := "-8"
+	height := "4"
 	if f.GetSeverity() == agentpb.HealthCritical {
-		y, height = "-10", "8"
+		y = "-10"
+		height = "8"
 	}
+
 	return target.link(h.TabIndex("-1"), shape("rect", "incident "+f.GetSeverity(),
 		g.El("title", text(joined(f.GetSeverity(), title, v.when(f)))),
 		"x", percent(x), "width", percent(max(v.position(to)-x, 0.004)), "y", y, "height", height, "rx", "2"))
@@ -147,6 +153,7 @@ func (p *instancePage) incidents() (all []incident) {
 			all = append(all, incident{in.GetFinding(), server.Name})
 		}
 	}
+
 	slices.SortStableFunc(all, func(a, b incident) int {
 		return cmp.Or(cmp.Compare(a.GetSeverity(), b.GetSeverity()), b.GetSince().AsTime().Compare(a.GetSince().AsTime()))
 	})
@@ -174,6 +181,7 @@ func (p *instancePage) incidentList() g.Node {
 	if p.export || len(p.period.Incidents) == 0 {
 		return nil
 	}
+
 	all := p.incidents()
 	var notes []string
 	for _, server := range p.period.Incidents {
@@ -185,6 +193,7 @@ func (p *instancePage) incidentList() g.Node {
 	if len(all)+len(notes) == 0 {
 		notes = []string{"none was recorded"}
 	}
+
 	return h.Aside(h.Class("card"), h.H2(g.Text("Incidents in the last 14 days"), g.If(all != nil, h.Small(g.Textf(" (%d)", len(all))))),
 		h.Ul(h.Class("events"), g.Map(all, func(in incident) g.Node {
 			v := in.view(p.view)

@@ -19,10 +19,12 @@ func waitSegments(x *agentpb.Record, from, width float64) (segments, legend g.Gr
 	if x.GetTimeSplit() == nil {
 		return g.Group{segment("area unattributed", from, from+width)}, nil
 	}
+
 	shares := waitsOf(&agentpb.DigestLoad{TimeSplit: x.GetTimeSplit()})
 	for _, w := range waitSeries() {
 		if share := shares[w.figure]; share >= 0.005 {
-			segments, from = append(segments, segment(w.class, from, from+share*width)), from+share*width
+			segments = append(segments, segment(w.class, from, from+share*width))
+			from = from + share*width
 			spent := seconds(share * x.GetDuration().AsDuration().Seconds())
 			legend = append(legend, h.Span(h.I(h.Class(w.class)), h.B(g.Text(spent)), g.Text(" "+w.name)))
 		}
@@ -33,7 +35,8 @@ func waitSegments(x *agentpb.Record, from, width float64) (segments, legend g.Gr
 // execution shows one record, and where its time went.
 func (p *recordsPage) execution(r query.Record) g.Node {
 	x := r.Record.Value
-	around := view{namespace: p.namespace, pod: x.GetPod(), now: p.now}.between(r.Start().Add(-defaultPeriod/4), r.End().Add(defaultPeriod/4))
+	around := view{namespace: p.namespace, pod: x.GetPod(), now: p.now}.between(r.Start().Add(-defaultPeriod/4),
+		r.End().Add(defaultPeriod/4))
 	var facts g.Group
 	fact := func(name, value string) {
 		facts = append(facts, g.If(value != "", h.Div(h.Dt(g.Text(name)), h.Dd(text(value)))))
@@ -46,6 +49,7 @@ func (p *recordsPage) execution(r query.Record) g.Node {
 	if x.GetAbandoned() {
 		fact("Abandoned", "the client left before the reply")
 	}
+
 	fact("User", joined(x.GetUser(), prefixed("role ", x.GetRole()), prefixed("database ", x.GetDatabase())))
 	fact("Client", joined(r.Workload, x.GetClient(), x.GetApplication(), prefixed("through ", x.GetProxy())))
 	fact("Rows", measure.RowsOf(x))
@@ -59,6 +63,7 @@ func (p *recordsPage) execution(r query.Record) g.Node {
 	if legend != nil {
 		split = g.Group{bar("where the time went", segments), h.P(h.Class("waits"), legend)}
 	}
+
 	return h.Section(h.Class("card execution"), sqlBlock(printable(r.Text())), split, h.Dl(h.Class("facts"), facts), h.P(
 		around.link(h.Class("button"), g.Text("Open the instance")), g.Text(" "),
 		g.If(agentpb.IsStatement(x.GetDigest()), around.statementButton(x.GetDigest()))))
@@ -70,6 +75,7 @@ func (p *recordsPage) layers() g.Node {
 	if path == nil || len(path.Steps)+len(path.Unknown) < 2 {
 		return nil
 	}
+
 	start, length := path.Span()
 	share := func(d time.Duration) float64 { return d.Seconds() / length.Seconds() }
 	step := func(r query.Record) g.Node {
@@ -87,6 +93,7 @@ func (p *recordsPage) layers() g.Node {
 	if path.TraceID == "" {
 		method = "This execution has no trace context. "
 	}
+
 	return h.Section(h.Class("card layers"), h.H2(text(capitalized(path.Summary()))),
 		h.Ul(g.Map(path.Steps, step), g.Map(path.Unknown, unknown)),
 		note(method+"A probable record matches only by its statement and time. Positions depend on the clocks of the nodes."))
@@ -106,7 +113,8 @@ func (p *instancePage) loadByTags() (all []dataTable) {
 	for _, dimension := range agentpb.TagDimensions(p.reply.GetLoad()) {
 		t := p.loadBy(dimension)
 		t.title = capitalized(strings.Replace(dimension, ":", " ", 1))
-		t.columns[0], t.note = t.title, t.note+" Statements without this tag are not listed."
+		t.columns[0] = t.title
+		t.note = t.note + " Statements without this tag are not listed."
 		all = append(all, t)
 	}
 	return all

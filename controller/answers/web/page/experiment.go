@@ -179,7 +179,8 @@ func (e experiment) targets(instances []query.InstanceState) g.Node {
 		if e.finished() {
 			row = append(row, textCell(rollbackOf(target)))
 		} else {
-			row = append(row, figureCell(&instance, measure.Rate, 0), figureCell(&instance, measure.P99, 0), figureCell(&instance, measure.Errors, 0))
+			row = append(row, figureCell(&instance, measure.Rate, 0), figureCell(&instance, measure.P99, 0),
+				figureCell(&instance, measure.Errors, 0))
 		}
 		t.add(row...)
 	}

@@ -29,19 +29,34 @@ func bank() page.Fleet {
 	f := page.Fleet{
 		Agents: map[string]int{"connected": 3, "connecting": 1},
 		Machines: []query.NodeState{
-			{Name: "db-host-1"}, {Name: "db-host-2", Lines: lines(0.93, "red")}, {Name: "db-host-3", Lines: lines(0.7, "blue")}, {Name: "db-host-4", Trouble: "its agent does not answer"},
+			{Name: "db-host-1"}, {Name: "db-host-2", Lines: lines(0.93, "red")}, {Name: "db-host-3", Lines: lines(0.7, "blue")},
+			{Name: "db-host-4", Trouble: "its agent does not answer"},
 		},
 	}
 	add := func(namespace, cluster string, i int, role string) *query.InstanceState {
 		f.Instances = append(f.Instances, query.InstanceState{
-			Namespace: namespace, Cluster: cluster, Pod: fmt.Sprintf("%s-postgresql-%d", cluster, i), Role: role, Engine: "postgresql", Node: fmt.Sprintf("db-host-%d", i+1),
-			CPULimit: 4, MemoryLimit: 16 << 30,
-			Figures: measure.Figures{measure.Rate: 1200 + 100*float64(i), measure.P99: 0.0042 * float64(i+1), measure.Errors: 0, measure.CPU: 1.3, measure.MemoryInUse: 11 << 30, measure.Lag: 0.2 * float64(i)},
+			Namespace:   namespace,
+			Cluster:     cluster,
+			Pod:         fmt.Sprintf("%s-postgresql-%d", cluster, i),
+			Role:        role,
+			Engine:      "postgresql",
+			Node:        fmt.Sprintf("db-host-%d", i+1),
+			CPULimit:    4,
+			MemoryLimit: 16 << 30,
+			Figures: measure.Figures{
+				measure.Rate:        1200 + 100*float64(i),
+				measure.P99:         0.0042 * float64(i+1),
+				measure.Errors:      0,
+				measure.CPU:         1.3,
+				measure.MemoryInUse: 11 << 30,
+				measure.Lag:         0.2 * float64(i),
+			},
 		})
 		return &f.Instances[len(f.Instances)-1]
 	}
 	lost := add("core-banking", "orders", 0, "replica")
-	lost.Trouble, lost.Figures = `the agent on node "db-host-1" knows no instance in pod "orders-postgresql-0" yet`, measure.Figures{}
+	lost.Trouble = `the agent on node "db-host-1" knows no instance in pod "orders-postgresql-0" yet`
+	lost.Figures = measure.Figures{}
 	add("core-banking", "ledger", 1, "replica").Faults = []string{"net-delay"}
 	add("core-banking", "ledger", 0, "primary")
 	add("core-banking", "ledger", 2, "replica")
@@ -53,17 +68,39 @@ func bank() page.Fleet {
 
 // lines are those of a machine of which so much is promised.
 func lines(share float64, level string) []query.Commitment {
-	return []query.Commitment{{What: "CPU", Share: share, Blue: 0.6, Yellow: 0.75, Red: 0.9, Level: level}, {What: "memory", Share: 0.55, Blue: 0.7, Yellow: 0.8, Red: 0.88, Level: "free"}}
+	return []query.Commitment{
+		{What: "CPU", Share: share, Blue: 0.6, Yellow: 0.75, Red: 0.9, Level: level},
+		{What: "memory", Share: 0.55, Blue: 0.7, Yellow: 0.8, Red: 0.88, Level: "free"},
+	}
 }
 
 func machines() []query.NodeState {
 	f := bank()
 	zone := func(id int, all ...query.InstanceState) query.NUMANodeState {
-		return query.NUMANodeState{ID: id, CPUs: fmt.Sprintf("%d-%d,%d-%d", 32*id, 32*id+31, 64+32*id, 64+32*id+31), Total: 128 << 30, Free: 40 << 30, Lines: lines(0.7, "blue"), Instances: all}
+		return query.NUMANodeState{
+			ID:        id,
+			CPUs:      fmt.Sprintf("%d-%d,%d-%d", 32*id, 32*id+31, 64+32*id, 64+32*id+31),
+			Total:     128 << 30,
+			Free:      40 << 30,
+			Lines:     lines(0.7, "blue"),
+			Instances: all,
+		}
 	}
 	return []query.NodeState{
-		{Name: "db-host-1", Version: "0.9.0", Pool: "core", Lines: lines(0.4, "free"), Zones: []query.NUMANodeState{zone(0, f.Instances[2]), zone(1)}, Loose: f.Instances[6:]},
-		{Name: "db-host-2", Version: "0.9.0", Lines: lines(0.93, "red"), Zones: []query.NUMANodeState{zone(0, f.Instances[1]), zone(1, f.Instances[4])}},
+		{
+			Name:    "db-host-1",
+			Version: "0.9.0",
+			Pool:    "core",
+			Lines:   lines(0.4, "free"),
+			Zones:   []query.NUMANodeState{zone(0, f.Instances[2]), zone(1)},
+			Loose:   f.Instances[6:],
+		},
+		{
+			Name:    "db-host-2",
+			Version: "0.9.0",
+			Lines:   lines(0.93, "red"),
+			Zones:   []query.NUMANodeState{zone(0, f.Instances[1]), zone(1, f.Instances[4])},
+		},
 		{Name: "db-host-4", Trouble: "its agent does not answer", Unseen: f.Instances[:1]},
 	}
 }
@@ -164,15 +201,29 @@ func drills(t *testing.T) *storedDrills {
 }
 
 func run(lasted, p99 float64) *report.Report {
-	r := &report.Report{Began: noon, From: -120, To: lasted + 60, Lasted: lasted, Hits: 4711, Plan: report.Plan{Fault: "net-delay delay=300ms"}, Verdict: report.Verdict{Outcome: "recovered"}}
-	t := report.Target{Pod: "ledger-postgresql-1", Before: measure.Figures{measure.Rate: 1200, measure.P99: 0.004}, During: measure.Figures{measure.Rate: 300, measure.P99: p99}}
+	r := &report.Report{
+		Began:   noon,
+		From:    -120,
+		To:      lasted + 60,
+		Lasted:  lasted,
+		Hits:    4711,
+		Plan:    report.Plan{Fault: "net-delay delay=300ms"},
+		Verdict: report.Verdict{Outcome: "recovered"},
+	}
+	t := report.Target{
+		Pod:    "ledger-postgresql-1",
+		Before: measure.Figures{measure.Rate: 1200, measure.P99: 0.004},
+		During: measure.Figures{measure.Rate: 300, measure.P99: p99},
+	}
 	for at := r.From; at < r.To; at += 10 {
 		f := measure.Figures{measure.Rate: 1200, measure.P99: 0.004, measure.CPU: 1.2, measure.MemoryInUse: 11 << 30}
 		if at >= 0 && at < lasted {
-			f[measure.Rate], f[measure.P99] = 300, p99
+			f[measure.Rate] = 300
+			f[measure.P99] = p99
 		}
 		t.Steps = append(t.Steps, measure.Step{At: at, Seconds: 10, Figures: f})
 	}
+
 	r.Targets = []report.Target{t}
 	return r
 }

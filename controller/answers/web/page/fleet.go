@@ -64,6 +64,7 @@ func (f Fleet) Main() Main {
 			title += ": " + chosen
 		}
 	}
+
 	return Main{title: title, body: g.Group{
 		h.H1(text(title)),
 		f.tiles(),
@@ -117,6 +118,7 @@ func (f Fleet) table() g.Node {
 	default:
 		return empty("No instances found. Choose another namespace, or declare your database pods with a DatabasePolicy.")
 	}
+
 	switch f.By {
 	case ByHost:
 		return f.byHost()
@@ -125,7 +127,8 @@ func (f Fleet) table() g.Node {
 	case ByData:
 		return f.byCluster(false, "No data nodes found.")
 	case ByGateway:
-		return f.byCluster(true, "No gateways found. Gateways are poolers and routers, TiDB and FerretDB servers, and pods whose app.kubernetes.io/component label marks them as gateways.")
+		return f.byCluster(true,
+			"No gateways found. Gateways are poolers and routers, TiDB and FerretDB servers, and pods whose app.kubernetes.io/component label marks them as gateways.")
 	}
 	return f.list()
 }
@@ -176,7 +179,8 @@ var (
 // instanceRow renders an instance as a row of the fleet table.
 func instanceRow(i *query.InstanceState) g.Node {
 	return row(instanceTitles, slices.Concat([]g.Node{
-		h.A(h.Href(instancePath(i)), g.Text(i.Pod)), instanceStateCell(i), g.Text(i.Namespace), g.Text(i.Cluster), g.Text(i.Role), g.Text(i.Node),
+		h.A(h.Href(instancePath(i)), g.Text(i.Pod)), instanceStateCell(i), g.Text(i.Namespace), g.Text(i.Cluster), g.Text(i.Role),
+		g.Text(i.Node),
 	}, loadCells(i))...)
 }
 
@@ -188,7 +192,9 @@ func loadCells(i *query.InstanceState) []g.Node {
 		}
 		return g.Text(f.Text(i.Figures))
 	}
-	return []g.Node{cpuCell(i), memoryCell(i), measured(measure.Rate), measured(measure.P99), measured(measure.Errors), measured(measure.Lag)}
+	return []g.Node{
+		cpuCell(i), memoryCell(i), measured(measure.Rate), measured(measure.P99), measured(measure.Errors), measured(measure.Lag),
+	}
 }
 
 func cpuCell(i *query.InstanceState) g.Node {
@@ -212,7 +218,10 @@ func stateCell(faults []string, trouble, well string) g.Node {
 	if len(faults) == 0 && trouble == "" {
 		return g.Group{h.Class("says"), g.Text(well)}
 	}
-	return g.Group{h.Class("says"), g.If(len(faults) > 0, h.B(g.Text("fault: "+joinNames(faults)+" "))), g.If(trouble != "", h.Span(h.Class("bad"), g.Text(trouble)))}
+	return g.Group{
+		h.Class("says"), g.If(len(faults) > 0, h.B(g.Text("fault: "+joinNames(faults)+" "))),
+		g.If(trouble != "", h.Span(h.Class("bad"), g.Text(trouble))),
+	}
 }
 
 func instanceStateCell(i *query.InstanceState) g.Node {

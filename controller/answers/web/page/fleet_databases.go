@@ -84,6 +84,7 @@ func (f Fleet) databaseTiles() []databaseTile {
 			members[key] = append(members[key], x)
 		}
 	}
+
 	var tiles []databaseTile
 	for i := range f.Instances { // the sickest come first
 		key := databaseKey{f.Instances[i].Namespace, f.Instances[i].Database}
@@ -92,6 +93,7 @@ func (f Fleet) databaseTiles() []databaseTile {
 		}
 		delete(members, key)
 	}
+
 	slices.SortStableFunc(tiles, func(a, b databaseTile) int {
 		if isShardCritical(a.shard) || isShardCritical(b.shard) {
 			return cmp.Compare(shardRank(b.shard), shardRank(a.shard))
@@ -141,13 +143,16 @@ func (t databaseTile) size() string {
 
 // drawTile fills the tile of a database whose shard is down or diverges. Any other says whether its shards have primaries.
 func (f Fleet) drawTile(t databaseTile) g.Node {
-	class, state := "member", badge(t.health())
+	class := "member"
+	state := badge(t.health())
 	if isShardCritical(t.shard) {
-		class, state = "member outage critical", stateBadge(t.shard.Is, t.shard.Severity)
+		class = "member outage critical"
+		state = stateBadge(t.shard.Is, t.shard.Severity)
 	}
 	if isShardDown(t.shard) {
 		state = h.Span(h.Class("badge critical"), g.Text("Down"))
 	}
+
 	writable := !slices.ContainsFunc(t.members, func(m *query.InstanceState) bool {
 		is := v1alpha1.ShardState(m.ShardState.Is)
 		return !m.Gateway && is != v1alpha1.ShardWritable && is != v1alpha1.ShardNoSpareCopy && is != v1alpha1.ShardEmpty

@@ -131,6 +131,7 @@ func (f Fleet) filters() g.Node {
 	if f.OneNamespace {
 		namespace = h.Label(g.Text("Namespace "), h.Input(h.Name("namespace"), h.Value(f.Namespace), g.Attr("size", "10")))
 	}
+
 	return h.Form(h.Class("toolbar filters"), h.Action("./"), h.Role("search"),
 		searchInput(f.filter.search, "Search names, hosts and findings"),
 		namespace,

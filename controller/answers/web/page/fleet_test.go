@@ -24,8 +24,15 @@ func textOf(t *testing.T, m page.Main) string {
 func TestTheFleetIsCountedBeyondWhatIsShown(t *testing.T) {
 	var f page.Fleet
 	for i := range 700 {
-		f.Instances = append(f.Instances, query.InstanceState{Namespace: "bank", Cluster: fmt.Sprint("c", i/2), Pod: fmt.Sprint("pg-", i), Node: fmt.Sprint("n", i), Trouble: "no agent"})
+		f.Instances = append(f.Instances, query.InstanceState{
+			Namespace: "bank",
+			Cluster:   fmt.Sprint("c", i/2),
+			Pod:       fmt.Sprint("pg-", i),
+			Node:      fmt.Sprint("n", i),
+			Trouble:   "no agent",
+		})
 	}
+
 	for by, says := range map[page.By]string{
 		page.ByInstance: "1 to 500 of 700", page.ByHost: "1 to 500 of 700", page.ByData: "1 to 125 of 350",
 	} {
@@ -48,8 +55,10 @@ func TestTheFleetByHost(t *testing.T) {
 	} {
 		require.Contains(t, text, says)
 	}
+
 	require.Less(t, strings.Index(text, "db-host-4"), strings.Index(text, "db-host-3"), "those in trouble come first")
-	f.Machines, f.Namespace = nil, "shop"
+	f.Machines = nil
+	f.Namespace = "shop"
 	f.Instances = f.Instances[6:]
 	text = textOf(t, f.Main())
 	require.Contains(t, text, "db-host-1|ready|1|")
@@ -62,7 +71,8 @@ func TestDataNodesAndGatewaysAreApart(t *testing.T) {
 	text := textOf(t, f.Main())
 	require.Contains(t, text, "orders|1 of 3 with problems, primary unknown|core-banking|3 instances|")
 	require.Contains(t, text, "ledger|fault: net-delay |core-banking|3 instances|||3.9 of 12|33Gi of 48Gi|3900|12.6 ms|0|400 ms|")
-	require.Less(t, strings.Index(text, "orders-postgresql-2"), strings.Index(text, "ledger-postgresql-0"), "the cluster in trouble comes first, whole")
+	require.Less(t, strings.Index(text, "orders-postgresql-2"), strings.Index(text, "ledger-postgresql-0"),
+		"the cluster in trouble comes first, whole")
 	f.Host = "db-host-3"
 	f.Instances = f.Instances[3:6]
 	require.NotContains(t, textOf(t, f.Main()), "primary unknown", "it can be on another host")
@@ -78,7 +88,10 @@ func TestDataNodesAndGatewaysAreApart(t *testing.T) {
 
 func TestATimelineGoesOnToTheDeadline(t *testing.T) {
 	text := textAt(t, bankSite(t), runningPath)
-	for _, says := range []string{"ledger-postgresql-1: active for 30 s", "ledger-postgresql-2: ended after 19 s", "11:59:30 UTC12:00:30 UTC12:01:30 UTC", "Time remaining90 s"} {
+	for _, says := range []string{
+		"ledger-postgresql-1: active for 30 s", "ledger-postgresql-2: ended after 19 s", "11:59:30 UTC12:00:30 UTC12:01:30 UTC",
+		"Time remaining90 s",
+	} {
 		require.Contains(t, text, says)
 	}
 }

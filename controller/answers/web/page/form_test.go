@@ -11,7 +11,9 @@ import (
 )
 
 func TestADurationIsReadAsItIsPrinted(t *testing.T) {
-	for _, d := range []time.Duration{250 * time.Microsecond, 100 * time.Millisecond, 1500 * time.Millisecond, 125 * time.Second, 36 * time.Hour} {
+	for _, d := range []time.Duration{
+		250 * time.Microsecond, 100 * time.Millisecond, 1500 * time.Millisecond, 125 * time.Second, 36 * time.Hour,
+	} {
 		for _, text := range []string{seconds(d.Seconds()), d.String()} {
 			got, ok := parseDuration(text)
 			assert.True(t, ok, text)

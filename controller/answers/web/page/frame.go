@@ -136,6 +136,7 @@ func Login(w io.Writer, message, next string) error {
 	if message != "" {
 		bad = h.P(h.Class("bad"), g.Text(message))
 	}
+
 	return writeDocument(w, "Log in", h.Main(h.Class("login"),
 		h.H1(g.Text("Mooring")),
 		h.P(g.Text("Log in with a Kubernetes token for this cluster. You can see the namespaces in which you have permission to list DatabasePolicies.")), bad,
@@ -150,7 +151,8 @@ func Login(w io.Writer, message, next string) error {
 
 // Apart writes a page with a single message, such as "not found". base is the path of the fleet page.
 func Apart(w io.Writer, base, title, text string) error {
-	return writeDocument(w, title, h.Main(h.H1(g.Text(title)), h.P(g.Text(text)), h.P(h.A(h.Href(base), g.Text("Back to the fleet overview")))))
+	return writeDocument(w, title,
+		h.Main(h.H1(g.Text(title)), h.P(g.Text(text)), h.P(h.A(h.Href(base), g.Text("Back to the fleet overview")))))
 }
 
 func writeDocument(w io.Writer, title string, body g.Node) error {
@@ -173,7 +175,8 @@ func writeHTML(w io.Writer, title string, head g.Node, body ...g.Node) error {
 }
 
 func table(class string, titles []string, rows g.Node) g.Node {
-	return h.Div(h.Class("wide"), h.Table(h.Class(class), h.THead(h.Tr(g.Map(titles, func(s string) g.Node { return h.Th(g.Text(s)) }))), h.TBody(rows)))
+	return h.Div(h.Class("wide"),
+		h.Table(h.Class(class), h.THead(h.Tr(g.Map(titles, func(s string) g.Node { return h.Th(g.Text(s)) }))), h.TBody(rows)))
 }
 
 // row renders a table row. titles are the column headings.
@@ -194,7 +197,10 @@ func share(text string, value, limit float64, limitText string) g.Node {
 	if limit <= 0 {
 		return g.Text(text)
 	}
-	return g.Group{g.Text(text + " of " + limitText), h.Meter(g.Attr("min", "0"), g.Attr("max", "1"), g.Attr("high", "0.9"), h.Value(fmt.Sprintf("%.3f", min(value/limit, 1))))}
+	return g.Group{
+		g.Text(text + " of " + limitText),
+		h.Meter(g.Attr("min", "0"), g.Attr("max", "1"), g.Attr("high", "0.9"), h.Value(fmt.Sprintf("%.3f", min(value/limit, 1)))),
+	}
 }
 
 const stampLayout = "15:04:05 MST"

@@ -17,7 +17,8 @@ import (
 // result has a limit only if every instance has one.
 func aggregate(all []query.InstanceState) query.InstanceState {
 	sum := query.InstanceState{Figures: measure.Figures{}}
-	cpu, memory := true, true
+	cpu := true
+	memory := true
 	for i := range all {
 		x := &all[i]
 		for f, v := range x.Figures {
@@ -27,11 +28,14 @@ func aggregate(all []query.InstanceState) query.InstanceState {
 				sum.Figures[f] += v
 			}
 		}
+
 		sum.CPULimit += x.CPULimit
 		sum.MemoryLimit += x.MemoryLimit
-		cpu, memory = cpu && x.CPULimit > 0, memory && x.MemoryLimit > 0
+		cpu = cpu && x.CPULimit > 0
+		memory = memory && x.MemoryLimit > 0
 		sum.Faults = append(sum.Faults, x.Faults...)
 	}
+
 	if !cpu {
 		sum.CPULimit = 0
 	}
@@ -57,6 +61,7 @@ func grouped(known []group, all []query.InstanceState, of func(*query.InstanceSt
 	for i, x := range known {
 		at[key{x.namespace, x.name}] = i
 	}
+
 	for i := range all {
 		x := of(&all[i])
 		n, there := at[key{x.namespace, x.name}]
@@ -67,6 +72,7 @@ func grouped(known []group, all []query.InstanceState, of func(*query.InstanceSt
 		}
 		known[n].all = append(known[n].all, all[i])
 	}
+
 	for i := range known {
 		x := &known[i]
 		x.trouble = and(x.trouble, troubled(x.all))
@@ -77,7 +83,8 @@ func grouped(known []group, all []query.InstanceState, of func(*query.InstanceSt
 // worstFirst sorts groups with problems first, then by namespace and name.
 func worstFirst(all []group) {
 	slices.SortFunc(all, func(a, b group) int {
-		return cmp.Or(cmp.Compare(min(len(b.trouble), 1), min(len(a.trouble), 1)), cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.name, b.name))
+		return cmp.Or(cmp.Compare(min(len(b.trouble), 1), min(len(a.trouble), 1)), cmp.Compare(a.namespace, b.namespace),
+			cmp.Compare(a.name, b.name))
 	})
 }
 
@@ -115,6 +122,7 @@ func (f Fleet) byHost() g.Node {
 			known = append(known, group{name: f.Machines[i].Name, trouble: nodeProblems(&f.Machines[i])})
 		}
 	}
+
 	all := grouped(known, f.Instances, func(i *query.InstanceState) group { return group{name: i.Node} })
 	worstFirst(all)
 	shown, links := pageOf(f.request, all, rowsPerPage)
@@ -126,7 +134,8 @@ func (f Fleet) byHost() g.Node {
 				name = h.A(h.Href(f.viewURL(ByInstance, x.name)), g.Text(x.name))
 			}
 			sum := aggregate(x.all)
-			return row(titles, slices.Concat([]g.Node{name, stateCell(sum.Faults, x.trouble, "ready"), g.Text(strconv.Itoa(len(x.all)))}, loadCells(&sum))...)
+			return row(titles, slices.Concat([]g.Node{name, stateCell(sum.Faults, x.trouble, "ready"), g.Text(strconv.Itoa(len(x.all)))},
+				loadCells(&sum))...)
 		})),
 		links,
 		h.P(h.Class("soft"), g.Text(sums)),
@@ -167,10 +176,12 @@ func (x group) rows() g.Node {
 	if len(x.all) < 2 && x.trouble == troubled(x.all) {
 		return own
 	}
+
 	count := "1 instance"
 	if len(x.all) > 1 {
 		count = strconv.Itoa(len(x.all)) + " instances"
 	}
+
 	sum := aggregate(x.all)
 	titles := slices.Concat([]string{"Cluster", "State", "Namespace", "", "", ""}, loadTitles)
 	return g.Group{h.Tr(h.Class("sum"), cells(titles, slices.Concat([]g.Node{

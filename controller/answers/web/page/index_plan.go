@@ -98,7 +98,8 @@ func indexSteps(steps []indexplan.Step) g.Node {
 func (v view) affectedStatements(title string, all []indexplan.Statement) g.Node {
 	t := dataTable{columns: []string{title, "Calls/s", "Time per second"}}
 	for _, s := range all {
-		t.add(cell{content: v.statementLink(s.Digest, s.Text)}, numberCell(s.CallsPerSecond), cell{g.Text(units.Seconds(s.Load)), true, s.Load})
+		t.add(cell{content: v.statementLink(s.Digest, s.Text)}, numberCell(s.CallsPerSecond),
+			cell{g.Text(units.Seconds(s.Load)), true, s.Load})
 	}
 	return g.If(len(all) > 0, t.draw())
 }

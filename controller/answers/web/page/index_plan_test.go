@@ -36,7 +36,8 @@ func TestIndexPlanPage(t *testing.T) {
 	})}
 
 	text := textAt(t, site, "/databases/shop/orders/indexes")
-	assert.Regexp(t, `(?s)orders-1: no agent.*\(customer\).*250 ms per second \(50%.*CREATE ONE; -- in database.*CREATE TWO.*UNDO.*select total`, text)
+	assert.Regexp(t,
+		`(?s)orders-1: no agent.*\(customer\).*250 ms per second \(50%.*CREATE ONE; -- in database.*CREATE TWO.*UNDO.*select total`, text)
 	assert.Regexp(t, `(?s)No scan; size 3Mi.*DROP;.*AGAIN;`, text)
 	assert.Equal(t, v1alpha1.DiagnosticQuerySpec{Type: v1alpha1.QueryIndexes, Database: "orders"}, sent)
 

@@ -35,7 +35,8 @@ func inspectedShop() *query.Inspection {
 		add("unused-accounts", query.CheckUnknown,
 			query.AuditItem{Object: "app", Evidence: "no login in the 0s observed", Remedy: "ALTER ROLE app NOLOGIN;", Undecided: true})
 		if i >= 3 {
-			add("durability", query.CheckFailed, query.AuditItem{Object: "fsync", Evidence: "is off", Remedy: "ALTER SYSTEM SET fsync = on;"})
+			add("durability", query.CheckFailed,
+				query.AuditItem{Object: "fsync", Evidence: "is off", Remedy: "ALTER SYSTEM SET fsync = on;"})
 			add("backup", query.CheckFailed)
 			audit.Changes = []query.AuditChange{{Time: noon, Text: "fsync changed from on to off"}}
 		}
@@ -54,7 +55,8 @@ func TestAnInspectionStartsWithItsFailuresInABrowser(t *testing.T) {
 	height, err := strconv.Atoi(tab.Await(`one("main").offsetHeight`))
 	require.NoError(t, err)
 	require.Less(t, height, 1000)
-	require.Regexp(t, `(?s)^shop/orders-3\s*2 failed\s*1 not checked.*durability\s*fsync.*backup.*37 passed.*on to off`, tab.Text(".cluster"))
+	require.Regexp(t, `(?s)^shop/orders-3\s*2 failed\s*1 not checked.*durability\s*fsync.*backup.*37 passed.*on to off`,
+		tab.Text(".cluster"))
 	require.NotContains(t, tab.Text("main"), "good-")
 	require.NotRegexp(t, `\dT\d`, tab.Await(`one("main").textContent`), "times are readable")
 	require.NotContains(t, tab.Await(`one("main").textContent`), "NOLOGIN", "an undecided item has no remedy")

@@ -78,6 +78,7 @@ func newInstancePage(v view, period *query.PodPeriod, shown query.Instance) *ins
 	if e := shown.Diagnosis.Value.GetExplain(); e.GetWidened() {
 		v = v.widenedTo(e.GetFrom().AsTime(), e.GetTo().AsTime())
 	}
+
 	p := &instancePage{view: v, axis: v, period: period, shown: shown, reply: shown.Diagnosis.Value}
 	for _, in := range period.Incidents {
 		first := in.Diagnosis.Value.GetIncidents().GetSince().AsTime().Truncate(time.Second)
@@ -85,6 +86,7 @@ func newInstancePage(v view, period *query.PodPeriod, shown query.Instance) *ins
 			p.axis = v.between(first, v.to)
 		}
 	}
+
 	p.steps = stepsOf(p.reply, p.axis.from, period.Peers)
 	return p
 }
@@ -131,6 +133,7 @@ func (p *instancePage) header() g.Node {
 	if p.digest != "" {
 		title = g.Group{p.ofDigest("").link(title), text("Statement " + p.digest)}
 	}
+
 	server := func(in query.Instance) g.Node {
 		other := p.view
 		other.server = in.Name
@@ -160,6 +163,7 @@ func (p *instancePage) allFindings() []*agentpb.Finding {
 	for _, l := range p.period.Layers {
 		all = append(all, l.Value.GetFindings()...)
 	}
+
 	rank := func(f *agentpb.Finding) int {
 		switch {
 		case !isProblem(f):
@@ -181,18 +185,23 @@ func (p *instancePage) verdict(findings []*agentpb.Finding) g.Node {
 	if len(findings) > 0 && isProblem(findings[0]) {
 		first = findings[0]
 	}
+
 	var present query.InstanceState
 	if p.live || first == nil && p.now.Sub(p.to) < stepInterval {
 		present = p.instance()
 	}
+
 	missing, missingAtEnd := p.unmeasured()
 	own := p.reply.GetExplain().GetVerdict()
-	level, title, when := agentpb.HealthOK, "No problems found in this period", ""
+	level := agentpb.HealthOK
+	title := "No problems found in this period"
+	when := ""
 	var lines g.Group
 	line := func(label string, content g.Node) { lines = append(lines, h.P(h.B(g.Text(label+" ")), content)) }
 	switch {
 	case present.Health == agentpb.HealthCritical && !present.Finding: // the server is down
-		level, title = present.Health, present.Trouble
+		level = present.Health
+		title = present.Trouble
 		if first != nil && first.GetUntil() == nil {
 			line("Also:", text(first.GetTitle()))
 			lines = append(lines, nextStep(first))
@@ -201,34 +210,48 @@ func (p *instancePage) verdict(findings []*agentpb.Finding) g.Node {
 			lines = append(lines, commandBlock("kubectl mooring diagnose -n "+p.namespace+" "+p.pod))
 		}
 	case first != nil && (!p.live || first.GetUntil() == nil):
-		level, title, when = first.GetSeverity(), first.GetTitle(), p.when(first)
+		level = first.GetSeverity()
+		title = first.GetTitle()
+		when = p.when(first)
 		lines = append(lines, nextStep(first))
 		if present.Trouble != "" && !present.Finding {
 			line("Also:", text(present.Trouble))
 		}
 	// The fleet learns of a finding's end a step later.
 	case present.Trouble != "" && (!present.Finding || first == nil):
-		level, title = healthOf(&present), present.Trouble
+		level = healthOf(&present)
+		title = present.Trouble
 	case len(p.steps) == 0:
-		level, title = agentpb.HealthUnknown, "No measurements are available"
+		level = agentpb.HealthUnknown
+		title = "No measurements are available"
 	case missingAtEnd > time.Minute:
-		level, title = agentpb.HealthUnknown, "No measurements after "+p.clock(p.to.Add(-missingAtEnd))
+		level = agentpb.HealthUnknown
+		title = "No measurements after " + p.clock(p.to.Add(-missingAtEnd))
 	case present.Health == agentpb.HealthSilenced:
-		level, title = present.Health, "The policy silences a finding"
+		level = present.Health
+		title = "The policy silences a finding"
 	case own.GetBasis() == agentpb.BasisNoAnswer:
-		level, title = agentpb.HealthCritical, own.GetReason()
+		level = agentpb.HealthCritical
+		title = own.GetReason()
 	case own.GetValue() == agentpb.VerdictUnknown:
-		level, title, when = agentpb.HealthUnknown, own.GetReason(), own.GetMeasured()
+		level = agentpb.HealthUnknown
+		title = own.GetReason()
+		when = own.GetMeasured()
 		line("Next step:", text(own.GetNext()))
 	case present.Health == agentpb.HealthUnknown && own == nil && present.Missing != "":
-		level, title = present.Health, present.Missing
+		level = present.Health
+		title = present.Missing
 	case present.Health == agentpb.HealthUnknown && own == nil:
-		level, title, when = present.Health, "Not diagnosed yet", "The agent needs a minute of measurements."
+		level = present.Health
+		title = "Not diagnosed yet"
+		when = "The agent needs a minute of measurements."
 	case missing > time.Minute && !p.live:
-		level, title = agentpb.HealthUnknown, "No problems found, but "+seconds(missing.Seconds())+" were not measured"
+		level = agentpb.HealthUnknown
+		title = "No problems found, but " + seconds(missing.Seconds()) + " were not measured"
 	case missing > time.Minute || first != nil:
 		title = "No problems found now"
 	}
+
 	if level == agentpb.HealthOK {
 		if v := p.diagnosed(own, present); !v.Succeeds() {
 			level = query.HealthOf(v)
@@ -238,6 +261,7 @@ func (p *instancePage) verdict(findings []*agentpb.Finding) g.Node {
 	if level == agentpb.HealthOK && own.GetValue() == agentpb.VerdictHealthy {
 		line("Evidence:", text(own.Text()))
 	}
+
 	if p.live && first.GetUntil() != nil {
 		line("Earlier:", g.Group{p.around(first).link(p.headline(first.GetTitle())), h.Small(g.Text(" " + p.when(first)))})
 	}
@@ -247,12 +271,14 @@ func (p *instancePage) verdict(findings []*agentpb.Finding) g.Node {
 	if p.shown.Error != "" {
 		line("No data:", text(p.shown.Error))
 	}
+
 	if len(present.Faults) > 0 {
 		line("Injected fault:", text(joinNames(present.Faults)))
 	}
 	if n := len(p.reply.GetExplain().GetNotMeasured()); n > 0 && level == agentpb.HealthOK {
 		when = "What was not measured is listed at the end of the page."
 	}
+
 	return h.Section(h.Class("card answer "+printable(level)),
 		h.Div(badge(level), h.H2(p.headline(title)), h.Small(g.Text(when))), lines, p.wideningNote())
 }

@@ -41,6 +41,7 @@ func stepsOf(r *agentpb.DiagnoseReply, from time.Time, peers []string) (steps []
 	for _, s := range history.Steps {
 		s.TimeSplit = cmp.Or(s.GetLoad(), s.GetTimeSplit())
 	}
+
 	waits := waitSeries()
 	for i, s := range report.StepsWithNetwork(history, peers) {
 		for _, w := range waits {
@@ -54,6 +55,7 @@ func stepsOf(r *agentpb.DiagnoseReply, from time.Time, peers []string) (steps []
 		if limit := history.Steps[i].GetCpuLimitMillicores(); limit > 0 {
 			s.Figures[cpuLimit] = float64(limit) / 1000
 		}
+
 		s.At = s.Start.Sub(from).Seconds()
 		steps = append(steps, s.Step)
 	}
@@ -72,9 +74,11 @@ func summarize(steps []measure.Step, f measure.Figure) (_ float64, known bool) {
 			if f == meanLatency {
 				weight *= s.Figures[measure.Rate]
 			}
-			sum, weights = sum+v*weight, weights+weight
+			sum = sum + v*weight
+			weights = weights + weight
 		}
 	}
+
 	if f == measure.P99 {
 		return peak(steps, f), weights > 0
 	}
@@ -112,6 +116,7 @@ func (p *instancePage) summary() g.Node {
 	if cores, ok := p.steps[len(p.steps)-1].Figures[cpuLimit]; ok {
 		limit = " of " + number(cores)
 	}
+
 	return h.Dl(h.Class("summary"),
 		one(totalLoad, "Average load", ""), one(measure.Rate, "Calls/s", ""), one(meanLatency, "Mean latency", ""),
 		one(measure.P99, "Highest p99", ""), one(measure.Errors, "Errors/s", ""),
@@ -128,9 +133,14 @@ func (p *instancePage) load() g.Node {
 	if len(p.steps) == 0 {
 		return h.Section(h.Class("card"), p.toolbar(), empty("Nothing was recorded in this period."))
 	}
+
 	c := p.chart("Load by wait class", series{cpuLimit, "CPU limit", "limit"})
-	c.unit, c.areas, c.wide, c.marks = totalLoad, waitSeries(), true, p.marks()
-	drawn, notes := c.draw(), []string{"Load is the average number of running statements."}
+	c.unit = totalLoad
+	c.areas = waitSeries()
+	c.wide = true
+	c.marks = p.marks()
+	drawn := c.draw()
+	notes := []string{"Load is the average number of running statements."}
 	if _, measured := summarize(p.steps, totalLoad); !measured {
 		drawn = empty("Statements were not measured in this period.")
 	} else if drawn == nil {
@@ -138,12 +148,14 @@ func (p *instancePage) load() g.Node {
 	} else if !p.export {
 		notes = append(notes, "Drag to select a period.")
 	}
+
 	if slices.ContainsFunc(p.reply.GetExplain().GetFindings(), isProblem) {
 		notes = append(notes, "Bars at the top mark incidents.")
 	}
 	if p.axis.from.After(p.from) {
 		notes = append(notes, "The history starts at "+p.clock(p.axis.from)+".")
 	}
+
 	missing := "there is nothing to compare with: " + cmp.Or(p.earlier.Error, "no data from the "+p.compare+" before")
 	return h.Section(h.Class("card"), p.toolbar(),
 		g.If(p.compare != "" && len(p.earlierSteps) == 0, h.P(h.Class("alert"), text(sentence(missing)))),
@@ -168,6 +180,7 @@ func (p *instancePage) metrics() g.Node {
 			simple("Retransmissions per second", measure.Retransmissions), simple("Resets per second", measure.Resets),
 			simple("Failed connects per second", measure.FailedConnects))
 	}
+
 	var drawn g.Group
 	var zero, unknown []string
 	for _, c := range charts {
@@ -179,6 +192,7 @@ func (p *instancePage) metrics() g.Node {
 			unknown = append(unknown, c.title)
 		}
 	}
+
 	return g.If(len(p.steps) > 0, card("Metrics", h.Div(h.Class("small-charts"), drawn),
 		g.If(zero != nil, note("Zero wherever measured: "+joined(zero...))),
 		g.If(unknown != nil, note("Not measured: "+joined(unknown...)))))

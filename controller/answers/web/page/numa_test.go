@@ -26,7 +26,9 @@ func TestPagesShowRemoteMemoryAndTheCostOfMigrations(t *testing.T) {
 			Bytes:       map[int32]int64{0: 96 << 30, 1: 3 << 30},
 			RemoteBytes: new(int64(3 << 30)),
 			Message:     "<b>widened",
-			Migrations:  []query.Migration{{To: 0, Cost: "migrating 3Gi takes about 9s"}, {To: 1, Cost: "it takes about 4h", NeedsForce: true}},
+			Migrations: []query.Migration{
+				{To: 0, Cost: "migrating 3Gi takes about 9s"}, {To: 1, Cost: "it takes about 4h", NeedsForce: true},
+			},
 		}},
 	}
 	source := Source{Queries: querytest.Func(func(_ context.Context, namespace string, spec v1alpha1.DiagnosticQuerySpec) (any, error) {

@@ -21,9 +21,11 @@ func (p *instancePage) plans() g.Node {
 	all := r.GetPlans()
 	var drawn, older g.Group
 	for i, plan := range all {
-		title, other := "Earlier plan", all[max(0, i-1)]
+		title := "Earlier plan"
+		other := all[max(0, i-1)]
 		if i == 0 {
-			title, other = "Current plan", all[min(1, len(all)-1)]
+			title = "Current plan"
+			other = all[min(1, len(all)-1)]
 			if r.GetUnavailable() != "" {
 				title = "Last known plan"
 			}
@@ -94,10 +96,13 @@ func operator(n *agentpb.PlanNode, differs, isProblem bool) g.Node {
 	if n.Cost != nil {
 		cost = "cost " + number(n.GetCost())
 	}
-	class, share := "operator", percentage(n.GetCostShare())
+
+	class := "operator"
+	share := percentage(n.GetCostShare())
 	if isProblem {
 		class += " costly"
 	}
+
 	details := joined(prefixed("as ", n.GetAlias()), prefixed("by ", strings.Join(n.GetColumns(), ", ")), rows, cost)
 	return h.Div(h.Class(class),
 		h.Span(h.B(text(n.Title())), g.If(differs, h.Mark(g.Text("differs"))), h.Small(g.Text(printable(details)))),
@@ -132,7 +137,8 @@ func (v view) plannedTables(all []*agentpb.PlannedTable) g.Node {
 	}
 	t := dataTable{columns: []string{"Table", "Indexes", "Statistics", "Rows", "Data", "Index data"}}
 	for _, x := range all {
-		rows, statistics := optionalCell(nil), "unknown"
+		rows := optionalCell(nil)
+		statistics := "unknown"
 		if x.Rows != nil {
 			rows = numberCell(float64(x.GetRows()))
 		}
@@ -142,6 +148,7 @@ func (v view) plannedTables(all []*agentpb.PlannedTable) g.Node {
 		if x.GetModifiedRows() > 0 {
 			statistics += ", " + units.Counted(x.GetModifiedRows(), "row") + " changed"
 		}
+
 		indexes := g.Map(x.GetIndexes(), func(index *agentpb.TableIndex) g.Node { return h.Div(text(index.Description())) })
 		t.add(textCell(x.GetSchema()+"."+x.GetName()), cell{content: indexes}, textCell(statistics), rows,
 			size(x.GetDataBytes()), size(x.GetIndexBytes()))

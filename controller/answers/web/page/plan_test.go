@@ -25,6 +25,7 @@ func TestPlansAreDrawnAndNamesStayText(t *testing.T) {
 	var html strings.Builder
 	require.NoError(t, p.plans().Render(&html))
 	require.NotContains(t, html.String(), "<img")
-	require.Regexp(t, `Current plan.*Generic.*operator costly"><span><b>Seq Scan on 账户 &#34;&lt;img.*Earlier plan.*not confirmed`, html.String())
+	require.Regexp(t, `Current plan.*Generic.*operator costly"><span><b>Seq Scan on 账户 &#34;&lt;img.*Earlier plan.*not confirmed`,
+		html.String())
 	require.Equal(t, 2, strings.Count(html.String(), "<mark>"), "only the scans differ")
 }

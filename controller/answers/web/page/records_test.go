@@ -53,7 +53,11 @@ func searchRecords(t *testing.T, address string) (body string, sent v1alpha1.Dia
 func TestRecordsAreSearchedAndLeadToTheirExecution(t *testing.T) {
 	body, spec := searchRecords(t, "/records?database=orders&min=500ms&user=ann&tag=route%3D/pay&order=slowest&since=6h")
 	require.Equal(t, v1alpha1.DiagnosticQuerySpec{
-		Type: v1alpha1.QueryRecords, Database: "orders", At: &metav1.Time{Time: noon.Local()}, WindowSeconds: 6 * 3600, Records: &v1alpha1.RecordSearch{
+		Type:          v1alpha1.QueryRecords,
+		Database:      "orders",
+		At:            &metav1.Time{Time: noon.Local()},
+		WindowSeconds: 6 * 3600,
+		Records: &v1alpha1.RecordSearch{
 			MinMicroseconds: 500_000, User: "ann", Tags: []string{"route=/pay"}, Slowest: true,
 		},
 	}, spec)

@@ -232,7 +232,8 @@ func (s Source) workflowReport(ctx context.Context, r request) (Main, error) {
 
 	status := all[i].Status
 	if status.Report == "" && status.ReportURL == "" {
-		return Main{}, NotFoundError("There is no report yet. It is created after the workflow finishes and its experiments have their reports.")
+		return Main{}, NotFoundError(
+			"There is no report yet. It is created after the workflow finishes and its experiments have their reports.")
 	}
 
 	data, err := s.stored(ctx, r.part("namespace"), status.Report, status.ReportURL)

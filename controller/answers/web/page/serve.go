@@ -16,7 +16,8 @@ const (
 	stepInterval = 10 * time.Second
 	// For a slow page, the interval between updates grows to idleFactor times the rendering time, up to maxInterval, so
 	// that rendering does not delay fault lease renewals.
-	maxInterval, idleFactor = 15 * time.Second, 20
+	maxInterval = 15 * time.Second
+	idleFactor  = 20
 	// streamFor is how long one stream lasts. Browsers reconnect automatically.
 	streamFor = 10 * time.Minute
 )
@@ -33,13 +34,17 @@ func Protect(h http.Header) {
 
 // ServeAsset serves /style.css, /live.js and /access.js.
 func ServeAsset(out http.ResponseWriter, in *http.Request) {
-	kind, body := "text/css", Stylesheet
+	kind := "text/css"
+	body := Stylesheet
 	switch in.URL.Path {
 	case "/live.js":
-		kind, body = "text/javascript", liveScript
+		kind = "text/javascript"
+		body = liveScript
 	case "/access.js":
-		kind, body = "text/javascript", func() string { return joinedAssets("access.js") }
+		kind = "text/javascript"
+		body = func() string { return joinedAssets("access.js") }
 	}
+
 	out.Header().Set("Content-Type", kind+"; charset=utf-8")
 	fmt.Fprint(out, body())
 }
@@ -56,7 +61,8 @@ func (f Frame) Serve(out http.ResponseWriter, m Main) {
 	disposition := "attachment"
 	if m.untrusted {
 		// The browser must run no scripts, load nothing, and treat the file as another origin.
-		header.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; sandbox")
+		header.Set("Content-Security-Policy",
+			"default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; sandbox")
 		disposition = "inline"
 	}
 	if m.File != "" {
@@ -87,6 +93,7 @@ func (s Stream) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 	if strings.HasPrefix(of.Path, "/instances/") || strings.HasPrefix(of.Path, "/databases/") {
 		s.Every = stepInterval
 	}
+
 	out.Header().Set("Content-Type", "text/event-stream")
 	control := http.NewResponseController(out)
 	lines := strings.NewReplacer("\n", "\ndata: ", "\r", "")
@@ -97,6 +104,7 @@ func (s Stream) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 		if err == nil {
 			err = m.Render(&b)
 		}
+
 		_ = control.SetWriteDeadline(time.Now().Add(30 * time.Second)) // continue without a deadline if that is unsupported
 		if err != nil {
 			fmt.Fprintf(out, "event: failed\ndata: %s\n\n", printable(sentence(err.Error())))
@@ -106,10 +114,12 @@ func (s Stream) ServeHTTP(out http.ResponseWriter, in *http.Request) {
 			sent = b.String()
 			fmt.Fprintf(out, "data: %s\n\n", lines.Replace(sent))
 		}
+
 		fmt.Fprintf(out, "event: alive\ndata: %s\n\n", s.Now().Format(stampLayout))
 		if control.Flush() != nil {
 			return
 		}
+
 		select {
 		case <-in.Context().Done():
 			return

@@ -59,7 +59,8 @@ func serve(t *testing.T, source page.Source, now time.Time) *testSite {
 }
 
 func TestLiveFleetInABrowser(t *testing.T) {
-	s, tab := serve(t, shop(), noon), browser.NewTab(t)
+	s := serve(t, shop(), noon)
+	tab := browser.NewTab(t)
 	tab.Open(s.url + "/")
 	tab.Press("/", "r", "e", "d")
 	tab.Await(`all(".fleet tbody tr").length === 2`)
@@ -77,7 +78,8 @@ func TestLiveFleetInABrowser(t *testing.T) {
 }
 
 func TestInstancePageInABrowser(t *testing.T) {
-	s, tab := serve(t, shop(), noon), browser.NewTab(t)
+	s := serve(t, shop(), noon)
+	tab := browser.NewTab(t)
 	tab.Open(s.url + ordersPath)
 	for _, width := range []int{1024, 1440} {
 		tab.Resize(width, 700)

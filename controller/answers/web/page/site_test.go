@@ -28,13 +28,16 @@ const (
 
 // blocked is a period that ends in a lock wait. Before today, it has half the calls.
 func blocked(spec v1alpha1.DiagnosticQuerySpec) *query.PodPeriod {
-	end, rate, length := noon, 200.0, time.Duration(spec.WindowSeconds)*time.Second/30
+	end := noon
+	rate := 200.0
+	length := time.Duration(spec.WindowSeconds) * time.Second / 30
 	if spec.At != nil {
 		end = spec.At.Time
 	}
 	if end.Day() != noon.Day() {
 		rate /= 2
 	}
+
 	since := timestamppb.New(end.Add(-2 * length))
 	r := &agentpb.DiagnoseReply{
 		Detail: true, Load: []*agentpb.SessionLoad{{Dimension: "user", Name: markup, Sessions: 1}},
@@ -66,6 +69,7 @@ func blocked(spec v1alpha1.DiagnosticQuerySpec) *query.PodPeriod {
 			Load: 1 / float64(i+1), CallsPerSecond: rate * float64(i), Mean: durationpb.New(110131268 * time.Microsecond),
 		})
 	}
+
 	p := &query.PodPeriod{Instance: query.InstanceState{Namespace: "shop", Pod: spec.Pod, Role: markup}}
 	p.Instances = []query.Instance{{Name: spec.Pod, Diagnosis: query.Message[*agentpb.DiagnoseReply]{Value: r}}}
 	return p
@@ -136,8 +140,10 @@ func TestInstancePageStartsWithTheAnswer(t *testing.T) {
 func TestATypedFindingIsShownWhateverItsWords(t *testing.T) {
 	text := textAt(t, shop(func(_ *query.PodPeriod, r *agentpb.DiagnoseReply) {
 		f := r.Explain.Findings[0]
-		f.Digest, f.Advice = "00c0ffee00c0ffee", []*agentpb.AdviceStep{{Action: "end-blocker", Argument: "KILL 41"}}
-		f.ChainLines, f.Evidence = 1, []string{"in other words", "blocker: not part of the chain"}
+		f.Digest = "00c0ffee00c0ffee"
+		f.Advice = []*agentpb.AdviceStep{{Action: "end-blocker", Argument: "KILL 41"}}
+		f.ChainLines = 1
+		f.Evidence = []string{"in other words", "blocker: not part of the chain"}
 	}), ordersPath)
 	require.NotContains(t, text, "in other words")
 	require.Regexp(t, "not part of the chain.*Open the statement", text)
@@ -161,20 +167,29 @@ func TestVerdictClaimsOnlyWhatIsKnown(t *testing.T) {
 		"OKNo problems found now.*Earlier: 2 statements": func(_ *query.PodPeriod, r *reply) {
 			r.Explain.Findings[0].Until = timestamppb.New(noon)
 		},
-		"UnknownNo measurements after 11:40:00": func(_ *query.PodPeriod, r *reply) { r.Explain, r.Steps = nil, r.Steps[:20] },
-		"UnknownNo measurements.*no agent":      func(p *query.PodPeriod, _ *reply) { p.Instances[0] = query.Instance{Error: "no agent"} },
+		"UnknownNo measurements after 11:40:00": func(_ *query.PodPeriod, r *reply) {
+			r.Explain = nil
+			r.Steps = r.Steps[:20]
+		},
+		"UnknownNo measurements.*no agent": func(p *query.PodPeriod, _ *reply) { p.Instances[0] = query.Instance{Error: "no agent"} },
 		"CriticalThe pod is not ready": func(p *query.PodPeriod, r *reply) {
-			r.Explain.Findings[0].Severity, p.Instance.Health, p.Instance.Trouble = "warning", "critical", "the pod is not ready"
+			r.Explain.Findings[0].Severity = "warning"
+			p.Instance.Health = "critical"
+			p.Instance.Trouble = "the pod is not ready"
 		},
 		"UnknownStatements are not measured.*Next step: run doctor": func(_ *query.PodPeriod, r *reply) {
 			r.Explain.Findings = nil
 			r.Explain.Verdict = &agentpb.Verdict{Value: "unknown", Reason: "statements are not measured", Next: "run doctor"}
 		},
 		"OKNo problems found.*Evidence: clients are served": func(_ *query.PodPeriod, r *reply) {
-			r.Explain.Findings, r.Explain.Verdict = nil, &agentpb.Verdict{Value: "healthy", Reason: "clients are served"}
+			r.Explain.Findings = nil
+			r.Explain.Verdict = &agentpb.Verdict{Value: "healthy", Reason: "clients are served"}
 		},
-		"UnknownNot diagnosed yet": func(p *query.PodPeriod, r *reply) { r.Explain, p.Instance.Health = nil, "unknown" },
-		"Errors/sunknown":          func(_ *query.PodPeriod, r *reply) { r.Steps[3].Unread.Encrypted = r.Steps[3].Calls },
+		"UnknownNot diagnosed yet": func(p *query.PodPeriod, r *reply) {
+			r.Explain = nil
+			p.Instance.Health = "unknown"
+		},
+		"Errors/sunknown": func(_ *query.PodPeriod, r *reply) { r.Steps[3].Unread.Encrypted = r.Steps[3].Calls },
 	} {
 		require.Regexp(t, want, textAt(t, shop(edit), ordersPath))
 	}

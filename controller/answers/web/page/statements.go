@@ -46,16 +46,22 @@ func waitCells(d *agentpb.DigestLoad, highest float64) (load, mainWait cell) {
 	var segments []g.Node
 	var labels []string
 	var at, largest float64
-	shares, mainWait := waitsOf(d), textCell("")
+	shares := waitsOf(d)
+	mainWait = textCell("")
 	for i, w := range waitSeries() {
 		share := shares[w.figure]
 		if share < 0.005 || highest <= 0 {
 			continue
 		}
-		label, end := state.WaitClasses()[i].Label()+" "+percentage(share), at+share*d.GetLoad()/highest
-		segments, labels, at = append(segments, segment(w.class, at, end)), append(labels, label), end
+
+		label := state.WaitClasses()[i].Label() + " " + percentage(share)
+		end := at + share*d.GetLoad()/highest
+		segments = append(segments, segment(w.class, at, end))
+		labels = append(labels, label)
+		at = end
 		if share > largest {
-			largest, mainWait = share, cell{content: g.Group{h.I(h.Class(w.class)), g.Text(label)}}
+			largest = share
+			mainWait = cell{content: g.Group{h.I(h.Class(w.class)), g.Text(label)}}
 		}
 	}
 	return loadCell(d.GetLoad(), joined(labels...), segments...), mainWait
@@ -78,7 +84,8 @@ func (p *instancePage) statements() dataTable {
 
 	for _, d := range all {
 		load, wait := waitCells(d, all[0].GetLoad())
-		calls, mean := numberCell(d.GetCallsPerSecond()), durationCell(d.GetMean())
+		calls := numberCell(d.GetCallsPerSecond())
+		mean := durationCell(d.GetMean())
 		trend := cell{sparkline(d.GetTrend(), highest), true, float64(highestOf(d.GetTrend()))}
 		t.add(cell{content: p.statementLink(d.GetId(), d.GetText())}, load, wait, trend, calls, mean,
 			durationCell(d.GetP99()), optionalCell(d.ErrorsPerSecond))

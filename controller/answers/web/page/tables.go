@@ -73,15 +73,18 @@ func (t dataTable) draw() g.Node {
 	if len(t.rows) == 0 {
 		return nil
 	}
+
 	var head g.Group
 	for i, name := range t.columns {
 		head = append(head, h.Th(g.If(t.rows[0][i].numeric, h.Class("n")), t.heading(name)))
 	}
-	return h.Div(h.Class("scroll"), h.Table(h.Class("data"), g.If(t.partial, h.Data("partial", "")), h.THead(h.Tr(head)), h.TBody(g.Map(t.rows, func(row []cell) g.Node {
-		return h.Tr(g.Map(row, func(c cell) g.Node {
-			return h.Td(g.If(c.numeric, g.Group{h.Class("n"), h.Data("value", fmt.Sprintf("%.12g", c.value))}), c.content)
-		}))
-	}))))
+
+	return h.Div(h.Class("scroll"), h.Table(h.Class("data"), g.If(t.partial, h.Data("partial", "")), h.THead(h.Tr(head)),
+		h.TBody(g.Map(t.rows, func(row []cell) g.Node {
+			return h.Tr(g.Map(row, func(c cell) g.Node {
+				return h.Td(g.If(c.numeric, g.Group{h.Class("n"), h.Data("value", fmt.Sprintf("%.12g", c.value))}), c.content)
+			}))
+		}))))
 }
 
 func (t dataTable) heading(name string) g.Node {
@@ -102,6 +105,7 @@ func (p *instancePage) tables() g.Node {
 	if p.period.Restricted {
 		return h.Section(h.Class("card"), empty(needsRole))
 	}
+
 	all := slices.DeleteFunc(append([]dataTable{
 		p.statements(), p.transactions(),
 		p.loadBy("application"), p.loadBy("user"), p.loadBy("client"), p.loadBy("database"), p.loadBy("wait"),
@@ -128,6 +132,7 @@ func (p *instancePage) loadBy(dimension string) dataTable {
 	for _, l := range own {
 		total += l.GetSessions()
 	}
+
 	for _, l := range own {
 		share := l.GetSessions() / total
 		load := loadCell(l.GetSessions(), percentage(share), segment("plain", 0, share))

@@ -20,7 +20,9 @@ import (
 const (
 	day = 24 * time.Hour
 	// minPeriod and maxPeriod are the limits of a query.
-	minPeriod, defaultPeriod, maxPeriod = 30 * time.Second, time.Hour, 14 * day
+	minPeriod     = 30 * time.Second
+	defaultPeriod = time.Hour
+	maxPeriod     = 14 * day
 )
 
 // comparisons has the distance of each period with which a view can be compared.
@@ -149,8 +151,10 @@ func (v view) between(from, to time.Time) view {
 	if to.After(v.now) {
 		to = v.now
 	}
-	v.to, v.finding = to.In(v.now.Location()), ""
-	v.from, v.live = v.to.Add(-min(max(to.Sub(from), minPeriod), maxPeriod)), false
+	v.to = to.In(v.now.Location())
+	v.finding = ""
+	v.from = v.to.Add(-min(max(to.Sub(from), minPeriod), maxPeriod))
+	v.live = false
 	return v
 }
 
@@ -207,7 +211,8 @@ func (v view) path() string {
 func (v view) periodParameters() map[string]string {
 	q := map[string]string{}
 	if !v.live {
-		q["from"], q["to"] = v.from.UTC().Format(time.RFC3339), v.to.UTC().Format(time.RFC3339)
+		q["from"] = v.from.UTC().Format(time.RFC3339)
+		q["to"] = v.to.UTC().Format(time.RFC3339)
 	} else if v.length() != defaultPeriod || v.search["trace"] != "" {
 		q["since"] = strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(v.length().Round(time.Second).String())
 	}
@@ -249,7 +254,10 @@ func (v view) databaseLink(name string) g.Node {
 }
 
 func (v view) ofDatabase(name string) view {
-	v.database, v.server, v.compare, v.finding = name, "", "", ""
+	v.database = name
+	v.server = ""
+	v.compare = ""
+	v.finding = ""
 	return v
 }
 
@@ -262,7 +270,8 @@ func (v view) exportLink(label string) g.Node {
 	if v.export {
 		return nil
 	}
-	v.export, v.live = true, false
+	v.export = true
+	v.live = false
 	return h.A(h.Class("button"), h.Href(v.url()), g.Attr("download"), g.Text(label))
 }
 

@@ -94,27 +94,39 @@ func (e *loginRequired) Error() string { return "not logged in: " + e.why }
 // newAuthenticator creates separate clients, so that login attempts cannot exhaust the controller's rate limit.
 func newAuthenticator(config *rest.Config, now func() time.Time) (*authenticator, error) {
 	own := rest.CopyConfig(config)
-	own.QPS, own.Burst, own.Timeout = 10, 20, 10*time.Second
+	own.QPS = 10
+	own.Burst = 20
+	own.Timeout = 10 * time.Second
 	who, err := authenticationclient.NewForConfig(own)
 	if err != nil {
 		return nil, fmt.Errorf("create client for token reviews: %w", err)
 	}
-	own = rest.CopyConfig(own)    // each client has its own rate limit
-	own.QPS, own.Burst = 200, 500 // without access to all namespaces, a page needs a review for each
+
+	own = rest.CopyConfig(own) // each client has its own rate limit
+	own.QPS = 200
+	own.Burst = 500 // without access to all namespaces, a page needs a review for each
 	may, err := authorizationclient.NewForConfig(own)
 	if err != nil {
 		return nil, fmt.Errorf("create client for access reviews: %w", err)
 	}
+
 	allows := func(verb, resource string) accessReview {
 		return func(ctx context.Context, v *viewer, namespace string) (bool, error) {
 			extra := map[string]authorizationv1.ExtraValue{}
 			for k, e := range v.user.Extra {
 				extra[k] = authorizationv1.ExtraValue(e)
 			}
-			r, err := may.SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
-				User: v.user.Username, Groups: v.user.Groups, UID: v.user.UID, Extra: extra,
-				ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: verb, Group: v1alpha1.GroupName, Resource: resource},
-			}}, metav1.CreateOptions{})
+
+			r, err := may.SubjectAccessReviews().Create(ctx,
+				&authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
+					User: v.user.Username, Groups: v.user.Groups, UID: v.user.UID, Extra: extra,
+					ResourceAttributes: &authorizationv1.ResourceAttributes{
+						Namespace: namespace,
+						Verb:      verb,
+						Group:     v1alpha1.GroupName,
+						Resource:  resource,
+					},
+				}}, metav1.CreateOptions{})
 			if err != nil {
 				return false, err
 			}
@@ -125,7 +137,8 @@ func newAuthenticator(config *rest.Config, now func() time.Time) (*authenticator
 		read: reader(config),
 		now:  now, viewers: map[[sha256.Size]byte]*viewer{}, sessions: map[string]session{},
 		review: func(ctx context.Context, token string) (authenticationv1.TokenReviewStatus, error) {
-			r, err := who.TokenReviews().Create(ctx, &authenticationv1.TokenReview{Spec: authenticationv1.TokenReviewSpec{Token: token}}, metav1.CreateOptions{})
+			r, err := who.TokenReviews().Create(ctx, &authenticationv1.TokenReview{Spec: authenticationv1.TokenReviewSpec{Token: token}},
+				metav1.CreateOptions{})
 			if err != nil {
 				return authenticationv1.TokenReviewStatus{}, err
 			}
@@ -140,11 +153,14 @@ func reader(config *rest.Config) func(ctx context.Context, token, namespace, nam
 	rate := flowcontrol.NewTokenBucketRateLimiter(10, 20)
 	return func(ctx context.Context, token, namespace, name string) (map[string][]byte, error) {
 		as := rest.AnonymousClientConfig(config)
-		as.BearerToken, as.Timeout, as.RateLimiter = token, 10*time.Second, rate
+		as.BearerToken = token
+		as.Timeout = 10 * time.Second
+		as.RateLimiter = rate
 		c, err := coreclient.NewForConfig(as)
 		if err != nil {
 			return nil, fmt.Errorf("create client for reports: %w", err)
 		}
+
 		m, err := c.ConfigMaps(namespace).Get(ctx, name, metav1.GetOptions{})
 		if err != nil {
 			return nil, err
@@ -213,21 +229,26 @@ func (d *authenticator) byToken(ctx context.Context, token string) (*viewer, err
 		if err != nil {
 			return nil, err
 		}
+
 		known := &permissions{may: map[string]permission{}}
 		if v != nil && v.name == s.User.Username {
 			known = v.rights
 		}
+
 		v = &viewer{name: s.User.Username, user: s.User, until: now.Add(reviewTTL), rights: known}
 		if !s.Authenticated {
 			v.name = ""
 		}
+
 		d.mu.Lock()
 		if len(d.viewers) >= maxEntries {
 			clear(d.viewers)
 		}
+
 		d.viewers[key] = v
 		d.mu.Unlock()
 	}
+
 	if v.name == "" {
 		return nil, &loginRequired{"The token is invalid or has expired."}
 	}

@@ -83,7 +83,8 @@ func TestADatabaseNeedsTheDiagnoseRole(t *testing.T) {
 func TestAGatewayNeedsNoPolicy(t *testing.T) {
 	s := newSite(t)
 	pod := fixture.Pod(0)
-	pod.Name, pod.Labels = "pooler-0", nil
+	pod.Name = "pooler-0"
+	pod.Labels = nil
 	require.NoError(t, s.kube.Create(t.Context(), pod))
 	node := s.agents.nodes["n0"]
 	node.Instances = append(node.Instances, &agentpb.Instance{Namespace: "db", Pod: pod.Name, Engine: "pgbouncer"})

@@ -13,8 +13,11 @@ import (
 )
 
 func TestACrashedServerWithoutAPolicyStaysListed(t *testing.T) {
-	s, pod := newSite(t), fixture.Pod(0)
-	pod.Name, pod.Labels, pod.Status.Conditions = "plain-0", nil, nil
+	s := newSite(t)
+	pod := fixture.Pod(0)
+	pod.Name = "plain-0"
+	pod.Labels = nil
+	pod.Status.Conditions = nil
 	require.NoError(t, s.kube.Create(t.Context(), pod))
 	s.agents.nodes["n0"].FormerInstances = []*agentpb.FormerInstance{{Namespace: "db", Pod: pod.Name}}
 	_, body, _ := s.get("db", "/")

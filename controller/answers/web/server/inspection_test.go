@@ -28,6 +28,7 @@ func TestAccountsNeedTheDiagnoseRole(t *testing.T) {
 		require.Equal(t, want == http.StatusOK, strings.Contains(body, "alice&lt;img&gt;"), user)
 		require.NotContains(t, body, "<img>")
 	}
+
 	_, body, _ := s.get("db", "/inspection")
 	require.Contains(t, body, "Choose a namespace")
 	_, body, header := s.get("db", "/inspection?namespace=db&action=export")

@@ -31,10 +31,17 @@ func (s *site) drilled(names ...string) {
 		began := metav1.NewMicroTime(s.clock.AddDate(0, 0, i))
 		ended := metav1.NewMicroTime(began.Add(time.Minute))
 		e := s.experiment(func(e *v1alpha1.ChaosExperiment) {
-			e.Name, e.UID = name, ""
+			e.Name = name
+			e.UID = ""
 			e.Status = v1alpha1.ChaosExperimentStatus{
-				Phase: v1alpha1.ExperimentRecovered, Fault: "net-delay delay=300ms", StartedAt: &began, EndedAt: &ended, Report: name + "-report",
-				Targets: []v1alpha1.ChaosTargetStatus{{Pod: "pg-1", Node: "n1", StartedAt: &began, EndedAt: &ended, State: v1alpha1.ChaosEnded}},
+				Phase:     v1alpha1.ExperimentRecovered,
+				Fault:     "net-delay delay=300ms",
+				StartedAt: &began,
+				EndedAt:   &ended,
+				Report:    name + "-report",
+				Targets: []v1alpha1.ChaosTargetStatus{
+					{Pod: "pg-1", Node: "n1", StartedAt: &began, EndedAt: &ended, State: v1alpha1.ChaosEnded},
+				},
 			}
 		})
 		_, data, err := report.New(e, ended.Time, nil, func(*v1alpha1.ChaosTargetStatus) report.Memory {
@@ -46,6 +53,7 @@ func (s *site) drilled(names ...string) {
 		require.NoError(s, err)
 		stored[e.Status.Report] = data
 	}
+
 	s.web.auth.read = func(_ context.Context, token, namespace, name string) (map[string][]byte, error) {
 		what := schema.GroupResource{Resource: "configmaps"}
 		if token != "all" {
@@ -63,22 +71,33 @@ func TestReportsAreListedAndOpened(t *testing.T) {
 	s.drilled("monday", "tuesday")
 	s.experiment() // which has none yet
 	gone := s.experiment(func(e *v1alpha1.ChaosExperiment) {
-		e.Name, e.UID = "gone", ""
-		e.Status.Report, e.Status.ReportURL = "deleted", "s3://drills/gone.html"
+		e.Name = "gone"
+		e.UID = ""
+		e.Status.Report = "deleted"
+		e.Status.ReportURL = "s3://drills/gone.html"
 		e.Status.Fault = "freeze"
 	})
 	s.experiment(func(e *v1alpha1.ChaosExperiment) {
-		e.Name, e.UID, e.Status.ReportURL = "filed", "", "s3://drills/filed.html"
+		e.Name = "filed"
+		e.UID = ""
+		e.Status.ReportURL = "s3://drills/filed.html"
 	})
 	for _, c := range []struct {
 		token, path string
 		status      int
 		says, not   []string
 	}{
-		{"db", "/reports", 200, []string{"reports/db/monday/html", "reports/db/monday/json", "reports/db/tuesday/beside/monday", "s3://drills/gone.html"}, []string{"reports/db/monday/beside", "lag"}},
+		{
+			"db", "/reports", 200, []string{
+				"reports/db/monday/html", "reports/db/monday/json", "reports/db/tuesday/beside/monday", "s3://drills/gone.html",
+			}, []string{"reports/db/monday/beside", "lag"},
+		},
 		{"else", "/reports", 200, []string{"No reports found"}, []string{"monday"}},
 		{"all", "/reports/db/monday/html", 200, []string{"<!doctype html>", "net-delay delay=300ms", "<svg"}, nil},
-		{"all", "/reports/db/tuesday/beside/monday", 200, []string{"800 → 200 (×0.25)", "800 → 100 (×0.125)", "<svg"}, []string{`class="live"`}},
+		{
+			"all", "/reports/db/tuesday/beside/monday", 200, []string{"800 → 200 (×0.25)", "800 → 100 (×0.125)", "<svg"},
+			[]string{`class="live"`},
+		},
 		{"all", "/experiments/db/tuesday", 200, []string{"reports/db/tuesday/html", "reports/db/tuesday/beside/monday"}, nil},
 		{"db", "/reports/db/monday/html", 404, []string{"you cannot get ConfigMaps in namespace db"}, []string{"net-delay"}},
 		{"db", "/reports/db/tuesday/beside/monday", 404, []string{"you cannot get ConfigMaps in namespace db"}, nil},
@@ -100,6 +119,7 @@ func TestReportsAreListedAndOpened(t *testing.T) {
 		}
 		require.Contains(t, header.Get("Content-Security-Policy"), "default-src 'none'")
 	}
+
 	_, body, header := s.get("all", "/reports/db/monday/json")
 	var r report.Report
 	require.NoError(t, json.Unmarshal([]byte(body), &r))
@@ -115,7 +135,10 @@ func TestReportsUseTheViewersPermissions(t *testing.T) {
 			return
 		}
 		out.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(out).Encode(corev1.ConfigMap{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}, BinaryData: map[string][]byte{"x": []byte("y")}})
+		_ = json.NewEncoder(out).Encode(corev1.ConfigMap{
+			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
+			BinaryData: map[string][]byte{"x": []byte("y")},
+		})
 	}))
 	defer server.Close()
 	read := reader(&rest.Config{Host: server.URL, BearerToken: "the controller's"})

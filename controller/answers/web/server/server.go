@@ -65,7 +65,13 @@ func NewServer(config *rest.Config, service *answers.Service, leader Leader, nam
 
 // Serve serves the web UI on l until ctx ends.
 func (w *Server) Serve(ctx context.Context, l net.Listener) error {
-	s := &http.Server{Handler: w.Handler(), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: maxFormBytes}
+	s := &http.Server{
+		Handler:           w.Handler(),
+		ReadHeaderTimeout: 10 * time.Second,
+		ReadTimeout:       30 * time.Second,
+		IdleTimeout:       time.Minute,
+		MaxHeaderBytes:    maxFormBytes,
+	}
 	return transport.Serve(ctx, s, l)
 }
 
@@ -140,6 +146,7 @@ func (w *Server) enter(out http.ResponseWriter, in *http.Request) *viewer {
 		_ = page.Apart(out, baseOf(in), "This controller is not the leader", message)
 		return nil
 	}
+
 	v, err := w.auth.authenticate(in)
 	if err != nil {
 		var no *loginRequired

@@ -95,10 +95,16 @@ func newSite(t *testing.T) *site {
 		agents: &fakeAgents{nodes: map[string]*agentpb.StatusReply{}}, clock: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC),
 	}
 	for i, n := range []string{"n0", "n1", "n2"} {
-		zone, rate, cores := int32(i%2), 125.0, 0.5
+		zone := int32(i % 2)
+		rate := 125.0
+		cores := 0.5
 		require.NoError(t, s.kube.Create(t.Context(), &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "mooring-system", Name: "agent-" + n, Labels: map[string]string{"app.kubernetes.io/name": "mooring-agent"}},
-			Spec:       corev1.PodSpec{NodeName: n},
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "mooring-system",
+				Name:      "agent-" + n,
+				Labels:    map[string]string{"app.kubernetes.io/name": "mooring-agent"},
+			},
+			Spec: corev1.PodSpec{NodeName: n},
 		}))
 		pod := fixture.Pod(i)
 		in := &agentpb.Instance{
@@ -108,7 +114,9 @@ func newSite(t *testing.T) *site {
 		s.agents.nodes[n] = &agentpb.StatusReply{Instances: []*agentpb.Instance{in}}
 		in.NumaNode = &zone
 		in.Load = &agentpb.Load{StatementsPerSecond: &rate, CpuCores: &cores}
-		s.agents.nodes[n].Nodes = []*agentpb.NumaNode{{Id: 0, Cpus: "0-3", TotalBytes: 8 << 30, FreeBytes: 2 << 30}, {Id: 1, Cpus: "4-7", TotalBytes: 8 << 30, FreeBytes: 8 << 30}}
+		s.agents.nodes[n].Nodes = []*agentpb.NumaNode{
+			{Id: 0, Cpus: "0-3", TotalBytes: 8 << 30, FreeBytes: 2 << 30}, {Id: 1, Cpus: "4-7", TotalBytes: 8 << 30, FreeBytes: 8 << 30},
+		}
 	}
 	now := func() time.Time { return s.clock }
 	inv := inventory.New(s.kube, s.agents, inventory.AgentLocation{Namespace: "mooring-system", Selector: labels.Everything()})
@@ -157,6 +165,7 @@ func (s *site) get(token, path string) (int, string, http.Header) {
 	if token != "" {
 		r.AddCookie(&http.Cookie{Name: sessionCookie, Value: s.web.auth.startSession(token, token)})
 	}
+
 	reply, err := http.DefaultClient.Do(r)
 	require.NoError(s, err)
 	defer reply.Body.Close()
@@ -175,7 +184,9 @@ func TestPageUsesTheViewersPermissions(t *testing.T) {
 		{Resource: "memory", NumaNode: &zone, Committed: 4 << 30, Capacity: 8 << 30, Blue: 0.7, Yellow: 0.8, Red: 0.88, Level: "free"},
 	}}
 	s.experiment(func(e *v1alpha1.ChaosExperiment) {
-		e.Spec.Scenario = &v1alpha1.Scenario{Guidance: v1alpha1.Guidance{Proves: "<script>alert(1)</script>", Expect: "x", Emergency: []string{"call somebody"}}}
+		e.Spec.Scenario = &v1alpha1.Scenario{
+			Guidance: v1alpha1.Guidance{Proves: "<script>alert(1)</script>", Expect: "x", Emergency: []string{"call somebody"}},
+		}
 	})
 	for _, c := range []struct {
 		token, path string
@@ -198,7 +209,10 @@ func TestPageUsesTheViewersPermissions(t *testing.T) {
 		{"db", "/nodes", 404, nil, []string{"n0"}},
 		{"db", "/experiments", 200, []string{"lag", "Pending"}, nil},
 		{"else", "/experiments", 200, []string{"No experiments found"}, []string{"lag"}},
-		{"db", "/experiments/db/lag", 200, []string{"chaos abort lag -n db", "call somebody", "&lt;script&gt;alert"}, []string{"<script>alert"}},
+		{
+			"db", "/experiments/db/lag", 200, []string{"chaos abort lag -n db", "call somebody", "&lt;script&gt;alert"},
+			[]string{"<script>alert"},
+		},
 		{"else", "/experiments/db/lag", 404, nil, []string{"call somebody"}},
 		{"db", "/experiments/db/none", 404, nil, nil},
 		{"db", "/instances/db/pg-1", 200, []string{"postgresql in namespace db", "No measurements are available"}, nil},
@@ -216,6 +230,7 @@ func TestPageUsesTheViewersPermissions(t *testing.T) {
 		}
 		require.Contains(t, header.Get("Content-Security-Policy"), "default-src 'none'")
 	}
+
 	require.Equal(t, 3, s.reviews, "reviews are cached")
 	s.after(reviewTTL)
 	s.get("all", "/")
@@ -244,15 +259,23 @@ func TestPageRequiresALogin(t *testing.T) {
 			require.Contains(t, body, says)
 			require.NotContains(t, body, "pg-0")
 		}
+
 		want := http.StatusUnauthorized
 		if token == "down" {
 			want = http.StatusServiceUnavailable // the browser comes again
 		}
+
 		status, _, _ := s.get(token, "/live?of=/")
 		require.Equal(t, want, status)
 	}
+
 	client := &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	for token, status := range map[string]int{"db": http.StatusSeeOther, "stolen": http.StatusUnauthorized, "": http.StatusUnauthorized, strings.Repeat("x", 2*maxFormBytes): http.StatusUnauthorized} {
+	for token, status := range map[string]int{
+		"db":                                http.StatusSeeOther,
+		"stolen":                            http.StatusUnauthorized,
+		"":                                  http.StatusUnauthorized,
+		strings.Repeat("x", 2*maxFormBytes): http.StatusUnauthorized,
+	} {
 		reply, err := client.PostForm(s.url+"/login", url.Values{"token": {token}})
 		require.NoError(t, err)
 		reply.Body.Close()
@@ -359,7 +382,9 @@ func TestARecoveredFaultWithoutHitsIsNotShownAsASuccess(t *testing.T) {
 	s.experiment(func(e *v1alpha1.ChaosExperiment) {
 		e.Status = v1alpha1.ChaosExperimentStatus{
 			Phase: v1alpha1.ExperimentRecovered, StartedAt: &began,
-			Conditions: []metav1.Condition{{Type: v1alpha1.EffectObserved, Status: metav1.ConditionFalse, Message: "the fault had no hits"}},
+			Conditions: []metav1.Condition{
+				{Type: v1alpha1.EffectObserved, Status: metav1.ConditionFalse, Message: "the fault had no hits"},
+			},
 		}
 	})
 

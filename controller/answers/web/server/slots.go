@@ -11,9 +11,11 @@ import (
 
 const (
 	// maxPages and maxUpdates limit the pages that are built at a time, for requests and for live updates.
-	maxPages, maxUpdates = 8, 4
+	maxPages   = 8
+	maxUpdates = 4
 	// slotWait is how long a request waits for its slot, and slotTime how long a slow client may keep that.
-	slotWait, slotTime = 20 * time.Second, time.Minute
+	slotWait = 20 * time.Second
+	slotTime = time.Minute
 )
 
 var errBusy = errors.New("the controller is building too many pages: try again in a moment")

@@ -41,6 +41,7 @@ func (s userSource) fleet(ctx context.Context, f *page.Fleet) error {
 	if err != nil {
 		return err
 	}
+
 	for _, x := range all {
 		if yes, err := s.auth.maySee(ctx, s.user, x.Namespace); err != nil {
 			return err
@@ -51,6 +52,7 @@ func (s userSource) fleet(ctx context.Context, f *page.Fleet) error {
 	if f.Namespace != "" && !slices.ContainsFunc(f.Instances, func(x query.InstanceState) bool { return x.Namespace == f.Namespace }) {
 		return page.ErrNotFound
 	}
+
 	everywhere, err := s.auth.maySee(ctx, s.user, "")
 	f.Restricted = !everywhere
 	if everywhere {

@@ -62,10 +62,12 @@ func run(ctx context.Context, c *plugin.Client, names []string, o adopt.Options,
 	if err != nil {
 		return err
 	}
+
 	proposals, err := propose(ctx, c, s, names, o)
 	if err != nil {
 		return err
 	}
+
 	var policies []client.Object
 	var errs []error
 	for _, p := range proposals {
@@ -73,6 +75,7 @@ func run(ctx context.Context, c *plugin.Client, names []string, o adopt.Options,
 		if p.Policy == nil {
 			prefix = "skipped"
 		}
+
 		for _, note := range p.Notes {
 			fmt.Fprintf(c.ErrOut, "%s %s: %s\n", prefix, p.Name, screen.OneLine(note))
 		}
@@ -82,6 +85,7 @@ func run(ctx context.Context, c *plugin.Client, names []string, o adopt.Options,
 			}
 			continue
 		}
+
 		policy, err := plugin.WithoutStatus(p.Policy)
 		if err != nil {
 			return err
@@ -101,10 +105,12 @@ func run(ctx context.Context, c *plugin.Client, names []string, o adopt.Options,
 		}
 		policies = append(policies, policy)
 	}
+
 	if o.ProbeSecret != "" && len(policies) > 0 {
 		c.FindSystemNamespace(ctx, s)
 		printSecretAccess(c, s.Namespace, o.ProbeSecret)
 	}
+
 	return errors.Join(append(errs, c.Print(plugin.ListOf(policies), func() error {
 		if apply {
 			return nil
@@ -119,10 +125,12 @@ func propose(ctx context.Context, c *plugin.Client, s *plugin.Session, names []s
 	if err != nil {
 		return nil, err
 	}
+
 	pods, err := system.ListDatabasePods(ctx, c, s, labels.Everything())
 	if err != nil {
 		return nil, err
 	}
+
 	system.FindServers(ctx, c, s, pods)
 	all := adopt.Propose(pods, existing, o)
 	unknown := func(name string) bool {
@@ -132,6 +140,7 @@ func propose(ctx context.Context, c *plugin.Client, s *plugin.Session, names []s
 		o.PerShard = true
 		all = adopt.Propose(pods, existing, o)
 	}
+
 	for _, name := range names {
 		if unknown(name) {
 			return nil, plugin.Failf("no database cluster %q found%s: run `%s adopt` without a name to list them",

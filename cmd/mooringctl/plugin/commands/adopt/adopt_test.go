@@ -49,19 +49,21 @@ func TestAdoptPrintsThenCreatesAndNeverOverwrites(t *testing.T) {
 
 func TestAdoptLetsFluxTakeOverThePolicy(t *testing.T) {
 	var manager string
-	c := plugintest.WithoutPolicies(t, interceptor.Funcs{Create: func(_ context.Context, _ client.WithWatch, _ client.Object, opts ...client.CreateOption) error {
-		manager = (&client.CreateOptions{}).ApplyOptions(opts).FieldManager
-		return nil
-	}})
+	c := plugintest.WithoutPolicies(t,
+		interceptor.Funcs{Create: func(_ context.Context, _ client.WithWatch, _ client.Object, opts ...client.CreateOption) error {
+			manager = (&client.CreateOptions{}).ApplyOptions(opts).FieldManager
+			return nil
+		}})
 	_, _, err := c.Run(t.Context(), "adopt", "orders", "--apply")
 	require.NoError(t, err)
 	require.Equal(t, "kubectl-mooring", manager)
 }
 
 func TestAdoptErrors(t *testing.T) {
-	c := plugintest.WithoutPolicies(t, interceptor.Funcs{Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error {
-		return plugintest.Forbidden(v1alpha1.GroupName, "databasepolicies", "create")
-	}})
+	c := plugintest.WithoutPolicies(t,
+		interceptor.Funcs{Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error {
+			return plugintest.Forbidden(v1alpha1.GroupName, "databasepolicies", "create")
+		}})
 	for args, want := range map[string]struct {
 		status  int
 		message string

@@ -57,7 +57,8 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 	}
 
 	cmd.Flags().StringVar(&o.pool, "pool", "", "only the nodes of this NodePool, with the databases of all namespaces")
-	cmd.Flags().Var(&o.failWithin, "fail-within", "exit with status 1 if something can fill within this time, such as 30d, or has no forecast")
+	cmd.Flags().Var(&o.failWithin, "fail-within",
+		"exit with status 1 if something can fill within this time, such as 30d, or has no forecast")
 	question.addFlags(cmd.Flags())
 
 	return cmd

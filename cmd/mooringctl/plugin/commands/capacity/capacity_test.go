@@ -168,8 +168,9 @@ func TestAdviceStartsWithTheLargestSavings(t *testing.T) {
 
 	out, errs, err := c.run(t, "advise")
 	require.NoError(t, err)
-	require.Regexp(t, `(?s)big-0 +n1 +- +- +4Gi +1Gi +-.*orders-0 +n1 +2 +1500m +- +- +shop/cards-0/pg \(31%\).*small-0 +n1 +- +- +4Gi +5Gi.*`+
-		`possible savings: CPU 500m, memory 3Gi; instances that need more: 1`, out)
+	require.Regexp(t,
+		`(?s)big-0 +n1 +- +- +4Gi +1Gi +-.*orders-0 +n1 +2 +1500m +- +- +shop/cards-0/pg \(31%\).*small-0 +n1 +- +- +4Gi +5Gi.*`+
+			`possible savings: CPU 500m, memory 3Gi; instances that need more: 1`, out)
 	require.NotRegexp(t, "ledger|right", out)
 	require.Contains(t, errs, "not responding: n3")
 

@@ -19,7 +19,6 @@ const namesPerRow = 3
 
 func requestedSize(flags *pflag.FlagSet) (*v1alpha1.FitRequest, error) {
 	request := &v1alpha1.FitRequest{}
-
 	for _, size := range query.SizesOf(request) {
 		flag := flags.Lookup(size.Name)
 		if !flag.Changed {
@@ -79,7 +78,6 @@ func printNodes(c *plugin.Client, pod string, reply *query.Fit) error {
 // groupNodes puts the nodes with the same pool and answer together, unless each gets a row.
 func groupNodes(nodes []query.NodeFit, rowForEach bool) [][]query.NodeFit {
 	var groups [][]query.NodeFit
-
 	for _, n := range nodes {
 		i := slices.IndexFunc(groups, func(group []query.NodeFit) bool {
 			return !rowForEach && group[0].Pool == n.Pool && group[0].FitAnswer == n.FitAnswer

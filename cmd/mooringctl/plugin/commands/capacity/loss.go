@@ -21,7 +21,6 @@ func askLoss(ctx context.Context, c *plugin.Client, without, pool string) error 
 	}
 
 	allNamespaces := c.AllNamespaces || pool != "" && c.Namespace == ""
-
 	reply, err := query.KindLoss.Ask(ctx, c.Queries(s), s.QueryScope(allNamespaces), query.LossRequest{Without: without, Pool: pool})
 	if err != nil {
 		return queryError(c, err)
@@ -44,7 +43,6 @@ func printLosses(c *plugin.Client, reply *query.Losses, qualify bool) error {
 	only := reply.Only()
 	if only != nil {
 		printLoss(p, only, qualify)
-
 		return p.err
 	}
 

@@ -69,11 +69,13 @@ func printCapacity(c *plugin.Client, result *query.Capacity) error {
 	p := newPrinter(c)
 	p.paragraph(result.Summary())
 
-	section(p, "What fills first", []string{"KIND", "NAME", "RESOURCE", "PEAK", "CAPACITY", "PER DAY", "FULL", "BASED ON"}, result.Filling(), fillingRow)
+	section(p, "What fills first", []string{"KIND", "NAME", "RESOURCE", "PEAK", "CAPACITY", "PER DAY", "FULL", "BASED ON"},
+		result.Filling(), fillingRow)
 	section(p, "Pools", usageHead("POOL"), result.Pools, placeRows)
 	section(p, "Nodes", usageHead("NODE"), result.Nodes, placeRows)
 	section(p, "NUMA nodes", usageHead("NUMA NODE"), result.NUMANodes, placeRows)
-	section(p, "Instances", []string{"INSTANCE", "RESOURCE", "REQUESTED", "LIMITED", "PEAK", "FULL", "LOAD"}, result.Instances, instanceRows)
+	section(p, "Instances", []string{"INSTANCE", "RESOURCE", "REQUESTED", "LIMITED", "PEAK", "FULL", "LOAD"}, result.Instances,
+		instanceRows)
 	section(p, "Volumes", []string{"VOLUME", "NODE", "CLAIM", "REQUESTED", "SIZE", "PEAK", "FULL"}, result.Volumes, volumeRow)
 	section(p, "Recommended limits", adviceHead, result.Advice(), adviceRow)
 

@@ -58,7 +58,8 @@ func (f *workloadFile) checkPriorityClasses(ctx context.Context, c *plugin.Clien
 
 		err := s.Get(ctx, client.ObjectKey{Name: name}, class)
 		if apierrors.IsNotFound(err) {
-			f.skipped = append(f.skipped, "PriorityClass "+screen.OneLine(name)+" does not exist, and the API server rejects its pods until it does")
+			f.skipped = append(f.skipped,
+				"PriorityClass "+screen.OneLine(name)+" does not exist, and the API server rejects its pods until it does")
 		}
 	}
 }

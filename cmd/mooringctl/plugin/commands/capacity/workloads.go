@@ -68,7 +68,6 @@ func askWorkloads(ctx context.Context, c *plugin.Client, path, pool string) erro
 	}
 
 	request := query.FitRequest{Pool: pool, Fit: &v1alpha1.FitRequest{Workloads: string(encoded)}}
-
 	reply, err := query.KindFit.Ask(ctx, c.Queries(s), target.Namespace, request)
 	if err != nil {
 		return queryError(c, err)
@@ -140,13 +139,11 @@ func (f *workloadFile) add(d *manifest.Document) error {
 	}
 
 	f.namespace = cmp.Or(f.namespace, namespace)
-
 	return nil
 }
 
 func (f *workloadFile) addPod(d *manifest.Document) error {
 	var pod corev1.Pod
-
 	err := d.DecodeBuiltin(&pod)
 	if err != nil {
 		return err
@@ -162,7 +159,6 @@ func (f *workloadFile) addPod(d *manifest.Document) error {
 
 func (f *workloadFile) addStatefulSet(d *manifest.Document) error {
 	var object appsv1.StatefulSet
-
 	err := d.DecodeBuiltin(&object)
 	if err != nil {
 		return err
@@ -182,18 +178,18 @@ func (f *workloadFile) addStatefulSet(d *manifest.Document) error {
 
 func (f *workloadFile) addDeployment(d *manifest.Document) error {
 	var object appsv1.Deployment
-
 	err := d.DecodeBuiltin(&object)
 	if err != nil {
 		return err
 	}
 
 	set := query.PodSet{Replicas: int(ptr.Deref(object.Spec.Replicas, 1))}
-
 	return f.addSet(d, set, &object.ObjectMeta, object.Spec.Template.Labels, &object.Spec.Template.Spec)
 }
 
-func (f *workloadFile) addSet(d *manifest.Document, set query.PodSet, owner *metav1.ObjectMeta, labels map[string]string, spec *corev1.PodSpec) error {
+func (f *workloadFile) addSet(
+	d *manifest.Document, set query.PodSet, owner *metav1.ObjectMeta, labels map[string]string, spec *corev1.PodSpec,
+) error {
 	pod := &corev1.Pod{Spec: *spec}
 	pod.Name = cmp.Or(owner.Name, owner.GenerateName)
 	pod.Labels = labels
@@ -211,14 +207,12 @@ func (f *workloadFile) addSet(d *manifest.Document, set query.PodSet, owner *met
 
 func (f *workloadFile) addClaim(d *manifest.Document) error {
 	var claim corev1.PersistentVolumeClaim
-
 	err := d.DecodeBuiltin(&claim)
 	if err != nil {
 		return err
 	}
 
 	f.Claims = append(f.Claims, reduceClaim(&claim))
-
 	return nil
 }
 
@@ -241,7 +235,6 @@ func (f *workloadFile) addPolicy(d *manifest.Document) error {
 	}
 
 	f.Policies = append(f.Policies, *object.(*v1alpha1.DatabasePolicy))
-
 	return nil
 }
 

@@ -35,7 +35,8 @@ func (f *canaryFlags) register(fs *pflag.FlagSet) {
 	fs.StringVar(&f.secret, "canary-secret", "", "Secret with the canary's username and password")
 	fs.Int32Var(&f.port, "canary-port", 0, "port of the Service, if it has several")
 	fs.StringVar(&f.database, "canary-database", "", "database in which the canary writes (default: mooring_canary)")
-	fs.StringVar(&f.tls, "canary-tls", "", "disable, prefer (verify-ca if a CA is known, otherwise TLS if the server offers it), require (any certificate), or verify-ca (ca.crt from the Secret) (default: prefer)")
+	fs.StringVar(&f.tls, "canary-tls", "",
+		"disable, prefer (verify-ca if a CA is known, otherwise TLS if the server offers it), require (any certificate), or verify-ca (ca.crt from the Secret) (default: prefer)")
 	fs.StringVar(&f.sentinelMaster, "canary-sentinel-master", "", "name of the Redis master, if the Service leads to Sentinels")
 	fs.DurationVar(&f.recoveryTimeout, "canary-recovery-timeout", 0, "how long after the fault the canary waits for recovery (default: 5m)")
 	fs.Int32Var(&f.maxWriteRate, "canary-max-write-rate", 0, "most writes per second until the failover ends (default: 1000)")
@@ -71,10 +72,12 @@ func (f *canaryFlags) apply(x *v1alpha1.ChaosExperimentSpec, templatePending boo
 	if x.Canary == nil {
 		x.Canary = &v1alpha1.Canary{}
 	}
+
 	c := x.Canary
 	if c.Objectives == nil && slices.ContainsFunc(objectiveFlags, f.set.Changed) {
 		c.Objectives = &v1alpha1.Objectives{}
 	}
+
 	f.set.Visit(func(flag *pflag.Flag) {
 		switch flag.Name {
 		case "canary":

@@ -30,7 +30,9 @@ func TestCanaryResultInOutputAndExitStatus(t *testing.T) {
 	} {
 		x, stored := plugintest.MeasuredDrill(t, want.lost)
 		early := *x.Status.DeepCopy()
-		early.Verdict, early.Report, early.Canary = nil, "", &v1alpha1.CanaryStatus{Phase: v1alpha1.CanaryWriting}
+		early.Verdict = nil
+		early.Report = ""
+		early.Canary = &v1alpha1.CanaryStatus{Phase: v1alpha1.CanaryWriting}
 		for line, status := range map[string]int{
 			run + " --watch": want.exit, run + " -o junit": want.exit, "wait experiment drill": want.exit,
 			"wait experiment drill -o junit": want.exit, "chaos report drill -o junit": want.exit,
@@ -41,7 +43,9 @@ func TestCanaryResultInOutputAndExitStatus(t *testing.T) {
 				if !strings.HasPrefix(line, run) {
 					objects = append(objects, x.DeepCopy(), stored.DeepCopy())
 				}
-				out, _, err := plugintest.NewCluster(t, plugintest.Controller(t, early, x.Status), objects...).Run(t.Context(), strings.Fields(line)...)
+
+				out, _, err := plugintest.NewCluster(t, plugintest.Controller(t, early, x.Status), objects...).Run(t.Context(),
+					strings.Fields(line)...)
 				require.Equal(t, status, plugintest.ExitStatus(err), err)
 				if strings.HasSuffix(line, "junit") {
 					var all reports.JunitSuites
@@ -50,6 +54,7 @@ func TestCanaryResultInOutputAndExitStatus(t *testing.T) {
 					require.Equal(t, []int{3, want.failures, want.errors}, []int{s.Tests, s.Failures, s.Errors})
 					out = s.Output
 				}
+
 				require.Regexp(t, `Write downtime +9 s`, out)
 				require.Regexp(t, `maxLostCommits +`+result, out)
 				require.Regexp(t, `\+9.0 s +Promotion +orders-1`, out)
@@ -61,7 +66,8 @@ func TestCanaryResultInOutputAndExitStatus(t *testing.T) {
 
 func TestMissingVerdictIsNotASuccess(t *testing.T) {
 	x, _ := plugintest.MeasuredDrill(t, &v1alpha1.LostCommits{})
-	x.Status.Verdict, x.Status.Report = nil, ""
+	x.Status.Verdict = nil
+	x.Status.Report = ""
 	_, _, err := plugintest.NewCluster(t, interceptor.Funcs{}, x).Run(t.Context(), "wait", "experiment", "drill", "--timeout", "10ms")
 	require.Equal(t, 3, plugintest.ExitStatus(err), err)
 }
@@ -71,7 +77,9 @@ func TestCanaryFlags(t *testing.T) {
 	template.Spec.Experiment = v1alpha1.TemplateExperiment{
 		Fault: v1alpha1.Fault{Freeze: &v1alpha1.Freeze{}}, Duration: metav1.Duration{Duration: time.Second},
 		Canary: &v1alpha1.Canary{
-			Service: "rw", SecretRef: v1alpha1.SecretReference{Name: "login"}, Objectives: &v1alpha1.Objectives{MaxLostCommits: new(int64(2))},
+			Service:    "rw",
+			SecretRef:  v1alpha1.SecretReference{Name: "login"},
+			Objectives: &v1alpha1.Objectives{MaxLostCommits: new(int64(2))},
 		},
 	}
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, template)
@@ -89,6 +97,7 @@ func TestCanaryFlags(t *testing.T) {
 		require.ErrorContains(t, err, message)
 		require.Equal(t, 2, plugintest.ExitStatus(err))
 	}
+
 	_, _, err := c.Run(t.Context(), strings.Fields("chaos run --name drill --policy orders --template frozen --max-downtime 0s "+
 		"--max-connect-downtime 5s --canary-max-write-rate 50 --canary-max-fast-writes 900 "+
 		"--canary-port 26379 --canary-database app --canary-tls verify-ca --canary-sentinel-master m --canary-recovery-timeout 1m")...)

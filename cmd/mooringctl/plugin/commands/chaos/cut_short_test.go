@@ -16,10 +16,14 @@ import (
 func TestAnExperimentThatWasCutShortDoesNotPass(t *testing.T) {
 	const why = "the fault ended after 56s of 3m0s"
 	x, stored := plugintest.MeasuredDrill(t, nil)
-	x.Spec.Canary, x.Status.Verdict = nil, nil
-	x.Status.Conditions = []metav1.Condition{{Type: v1alpha1.CutShort, Status: metav1.ConditionTrue, Reason: "AgentRestarted", Message: why}}
+	x.Spec.Canary = nil
+	x.Status.Verdict = nil
+	x.Status.Conditions = []metav1.Condition{
+		{Type: v1alpha1.CutShort, Status: metav1.ConditionTrue, Reason: "AgentRestarted", Message: why},
+	}
 	var err error
-	_, stored.BinaryData, err = report.New(x, x.Status.EndedAt.Time, nil, func(*v1alpha1.ChaosTargetStatus) report.Memory { return report.Memory{} }).Pack(document.WriteExperiment)
+	_, stored.BinaryData, err = report.New(x, x.Status.EndedAt.Time, nil,
+		func(*v1alpha1.ChaosTargetStatus) report.Memory { return report.Memory{} }).Pack(document.WriteExperiment)
 	require.NoError(t, err)
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, x, stored)
 
@@ -43,12 +47,17 @@ func TestListExplainsWhyAFaultIsNotActive(t *testing.T) {
 		phase     v1alpha1.ExperimentPhase
 		condition metav1.Condition
 	}{
-		"NodeNotReady: n2 is down": {"Aborted", metav1.Condition{Type: v1alpha1.WithinBlastRadius, Status: "False", Reason: "NodeNotReady", Message: "n2 is down"}},
-		"cut short: after 5s":      {"Aborted", metav1.Condition{Type: v1alpha1.CutShort, Status: "True", Message: "after 5s"}},
-		"starts at noon":           {"Pending", metav1.Condition{Type: v1alpha1.TargetsResolved, Status: "Unknown", Message: "starts at noon"}},
+		"NodeNotReady: n2 is down": {
+			"Aborted", metav1.Condition{Type: v1alpha1.WithinBlastRadius, Status: "False", Reason: "NodeNotReady", Message: "n2 is down"},
+		},
+		"cut short: after 5s": {"Aborted", metav1.Condition{Type: v1alpha1.CutShort, Status: "True", Message: "after 5s"}},
+		"starts at noon": {
+			"Pending", metav1.Condition{Type: v1alpha1.TargetsResolved, Status: "Unknown", Message: "starts at noon"},
+		},
 	} {
 		x := plugintest.Experiment("x")
-		x.Status.Phase, x.Status.Conditions = c.phase, []metav1.Condition{{Type: v1alpha1.EffectObserved, Status: "False"}, c.condition}
+		x.Status.Phase = c.phase
+		x.Status.Conditions = []metav1.Condition{{Type: v1alpha1.EffectObserved, Status: "False"}, c.condition}
 		out, _, err := plugintest.NewCluster(t, interceptor.Funcs{}, x).Run(t.Context(), "chaos", "list")
 		require.NoError(t, err)
 		require.Contains(t, out, want)

@@ -57,6 +57,7 @@ func setHalt(ctx context.Context, c *plugin.Client, on bool) (*plugin.Session, *
 	if err != nil {
 		return nil, nil, err
 	}
+
 	c.Writing = true
 	x := &v1alpha1.MooringConfig{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName}}
 	before := &v1alpha1.MooringConfig{}
@@ -69,18 +70,24 @@ func setHalt(ctx context.Context, c *plugin.Client, on bool) (*plugin.Session, *
 	if err != nil {
 		return nil, nil, fmt.Errorf("encode halt: %w", err)
 	}
+
 	err = s.Patch(requestCtx, x, client.RawPatch(types.MergePatchType, patch), plugin.Strict())
 	if apierrors.IsNotFound(err) {
-		x = &v1alpha1.MooringConfig{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName}, Spec: v1alpha1.MooringConfigSpec{Chaos: v1alpha1.ChaosConfig{Halt: on}}}
+		x = &v1alpha1.MooringConfig{
+			ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName},
+			Spec:       v1alpha1.MooringConfigSpec{Chaos: v1alpha1.ChaosConfig{Halt: on}},
+		}
 		// Create without strict validation, because the Go type has fields that an older CRD lacks. The
 		// halt field is verified below.
 		if err = s.Create(requestCtx, x); apierrors.IsAlreadyExists(err) {
 			err = s.Patch(requestCtx, x, client.RawPatch(types.MergePatchType, patch), plugin.Strict())
 		}
 	}
+
 	if err != nil {
 		return nil, nil, c.APIError("patch mooringconfigs", err)
 	}
+
 	now := &v1alpha1.MooringConfig{}
 	err = c.VerifyChange(requestCtx, s, "mooringconfigs", x, now, func() bool { return now.Spec.Chaos.Halt == on })
 	if err == nil && on {
@@ -102,6 +109,7 @@ func protectHalt(ctx context.Context, c *plugin.Client, s *plugin.Session, befor
 	if !slices.ContainsFunc(haltManagers(now), func(m metav1.ManagedFieldsEntry) bool { return m.Manager != plugin.FieldManager }) {
 		return
 	}
+
 	claim := fmt.Appendf(nil, `{"apiVersion":%q,"kind":"MooringConfig","metadata":{"name":%q},"spec":{"chaos":{"halt":true}}}`,
 		v1alpha1.GroupVersion(), v1alpha1.ConfigName)
 	if err := s.Patch(ctx, now, client.RawPatch(types.ApplyPatchType, claim), client.FieldOwner(plugin.FieldManager)); err != nil {
@@ -122,7 +130,9 @@ func awaitHalt(ctx context.Context, c *plugin.Client, s *plugin.Session, x *v1al
 	fmt.Fprintln(c.Out, "kill switch is on; waiting for all faults to stop")
 	ctx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
-	r, turnedOff, last := progress.NewReporter(c.Out, c.Now), false, x.DeepCopy()
+	r := progress.NewReporter(c.Out, c.Now)
+	turnedOff := false
+	last := x.DeepCopy()
 
 	onUpdate := func(now *v1alpha1.MooringConfig) progress.State {
 		if now.Status.ObservedGeneration < x.Generation || len(now.Status.Conditions) == 0 {

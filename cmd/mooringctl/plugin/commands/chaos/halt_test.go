@@ -27,7 +27,9 @@ func TestHaltSetsTheSwitchAndWaits(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, out, "halted in the whole cluster")
 
-	x.Status.Conditions = []metav1.Condition{{Type: v1alpha1.Halted, Status: metav1.ConditionTrue, Reason: "Halted", Message: "no active faults"}}
+	x.Status.Conditions = []metav1.Condition{
+		{Type: v1alpha1.Halted, Status: metav1.ConditionTrue, Reason: "Halted", Message: "no active faults"},
+	}
 	require.NoError(t, c.Update(t.Context(), &x))
 	out, _, err = c.Run(t.Context(), "chaos", "halt")
 	require.NoError(t, err)
@@ -40,7 +42,10 @@ func TestHaltSetsTheSwitchAndWaits(t *testing.T) {
 }
 
 func TestHaltProtectsTheSwitchFromOtherFieldManagers(t *testing.T) {
-	const apply, update = metav1.ManagedFieldsOperationApply, metav1.ManagedFieldsOperationUpdate
+	const (
+		apply  = metav1.ManagedFieldsOperationApply
+		update = metav1.ManagedFieldsOperationUpdate
+	)
 	for name, tc := range map[string]struct {
 		on        bool
 		manager   string
@@ -52,7 +57,11 @@ func TestHaltProtectsTheSwitchFromOtherFieldManagers(t *testing.T) {
 		"turned on by this plugin":     {on: true, manager: "mooringctl", operation: update},
 		"turned on by an older plugin": {on: true, manager: "kubectl-mooring", operation: update, claims: []string{"mooringctl"}},
 		"turned off by kubectl":        {manager: "kubectl-patch", operation: update},
-		"off in Git":                   {manager: "kustomize-controller", operation: apply, warning: `"kustomize-controller" applies spec.chaos.halt: false`},
+		"off in Git": {
+			manager:   "kustomize-controller",
+			operation: apply,
+			warning:   `"kustomize-controller" applies spec.chaos.halt: false`,
+		},
 		"claim fails": {on: true, manager: "kubectl-patch", operation: update, claimErr: errors.New("unavailable"),
 			claims: []string{"mooringctl"}, warning: "unavailable; run this command again"},
 	} {
@@ -60,8 +69,16 @@ func TestHaltProtectsTheSwitchFromOtherFieldManagers(t *testing.T) {
 			config := &v1alpha1.MooringConfig{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.ConfigName}}
 			config.Spec.Chaos.Halt = tc.on
 			config.Status.Conditions = []metav1.Condition{{Type: v1alpha1.Halted, Status: metav1.ConditionTrue}}
-			owner := metav1.ManagedFieldsEntry{Manager: tc.manager, Operation: tc.operation, FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:chaos":{"f:halt":{}}}}`)}
-			limits := metav1.ManagedFieldsEntry{Manager: "helm", Operation: apply, FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:chaos":{"f:maxActive":{}}}}`)}
+			owner := metav1.ManagedFieldsEntry{
+				Manager:   tc.manager,
+				Operation: tc.operation,
+				FieldsV1:  metav1.NewFieldsV1(`{"f:spec":{"f:chaos":{"f:halt":{}}}}`),
+			}
+			limits := metav1.ManagedFieldsEntry{
+				Manager:   "helm",
+				Operation: apply,
+				FieldsV1:  metav1.NewFieldsV1(`{"f:spec":{"f:chaos":{"f:maxActive":{}}}}`),
+			}
 			var claims []string
 			c := plugintest.NewCluster(t, interceptor.Funcs{
 				Get: func(ctx context.Context, w client.WithWatch, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
@@ -74,7 +91,8 @@ func TestHaltProtectsTheSwitchFromOtherFieldManagers(t *testing.T) {
 						return tc.claimErr
 					}
 					if !tc.on { // only a changed value gets a new manager
-						owner.Manager, owner.Operation = "mooringctl", update
+						owner.Manager = "mooringctl"
+						owner.Operation = update
 					}
 					return w.Patch(ctx, o, p, opts...)
 				},

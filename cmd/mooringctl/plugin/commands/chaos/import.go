@@ -47,7 +47,8 @@ func newImportCommand(c *plugin.Client) *cobra.Command {
 					return fmt.Errorf("chaos import: --memory-limit %q must be a size such as 4Gi", memoryLimit)
 				}
 			}
-			o.Namespace, o.Fault = c.Namespace, specflags.ParseFault
+			o.Namespace = c.Namespace
+			o.Fault = specflags.ParseFault
 			return importFile(c, file, o)
 		},
 	}
@@ -69,6 +70,7 @@ func importFile(c *plugin.Client, file string, o importer.Options) error {
 	if err != nil {
 		return err
 	}
+
 	objects, notes, err := importer.Convert(documents, o)
 	if errors.Is(err, importer.ErrPartial) {
 		return plugin.Failf("%w", err)
@@ -76,9 +78,11 @@ func importFile(c *plugin.Client, file string, o importer.Options) error {
 	if err != nil {
 		return plugin.Invalidf("%w", err)
 	}
+
 	for _, n := range notes {
 		fmt.Fprintln(c.ErrOut, n)
 	}
+
 	var all []client.Object
 	for _, o := range objects {
 		m, err := plugin.WithoutStatus(o)
@@ -87,6 +91,7 @@ func importFile(c *plugin.Client, file string, o importer.Options) error {
 		}
 		all = append(all, m)
 	}
+
 	return c.Print(plugin.ListOf(all), func() error {
 		for i, o := range all {
 			text, err := yaml.Marshal(o)

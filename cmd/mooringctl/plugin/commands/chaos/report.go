@@ -29,10 +29,12 @@ func newReportCommand(c *plugin.Client) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			s, err := c.Open()
 			if err != nil {
 				return err
 			}
+
 			data, err := readReport(cmd.Context(), c, s, args[0])
 			if err != nil {
 				return err
@@ -65,6 +67,7 @@ func newCompareCommand(c *plugin.Client) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			var all []*report.Report
 			for _, name := range args {
 				data, err := readReport(cmd.Context(), c, s, name)
@@ -117,6 +120,7 @@ func printReport(c *plugin.Client, name string, data map[string][]byte) error {
 	if err != nil {
 		return plugin.Failf("read the report of experiment %q: %w", name, err)
 	}
+
 	fmt.Fprintln(c.Out, screen.OneLine(r.Verdict.Headline()))
 	reports.PrintCanary(c.Out, r.Canary)
 	fmt.Fprintln(c.Out)
@@ -126,12 +130,16 @@ func printReport(c *plugin.Client, name string, data map[string][]byte) error {
 	if len(r.Targets) > 0 {
 		fmt.Fprintln(c.Out)
 	}
+
 	for _, t := range r.Targets {
 		fmt.Fprintf(c.Out, "target: pod %s on node %s\n", screen.OneLine(t.Pod), screen.OneLine(t.Node))
 	}
+
 	for _, x := range r.Clusters {
-		fmt.Fprintf(c.Out, "\ndatabase cluster %s\n  RTO: %s\n  RPO: %s\n", screen.OneLine(x.Title()), screen.OneLine(x.RecoveryTime.Text), screen.OneLine(x.DataLoss.Text))
+		fmt.Fprintf(c.Out, "\ndatabase cluster %s\n  RTO: %s\n  RPO: %s\n", screen.OneLine(x.Title()), screen.OneLine(x.RecoveryTime.Text),
+			screen.OneLine(x.DataLoss.Text))
 	}
+
 	for _, t := range r.Targets {
 		for _, f := range t.Findings {
 			fmt.Fprintf(c.Out, "\n%s: %s (%s)\n", screen.OneLine(t.Pod), screen.OneLine(f.Title), screen.OneLine(f.Severity))
@@ -141,6 +149,7 @@ func printReport(c *plugin.Client, name string, data map[string][]byte) error {
 			fmt.Fprintf(c.Out, "  next: %s\n", screen.OneLine(f.Next))
 		}
 	}
+
 	for _, m := range r.Missing {
 		fmt.Fprintf(c.Out, "\nunknown: %s\n", screen.OneLine(m))
 	}

@@ -31,10 +31,12 @@ func newRerunCommand(c *plugin.Client) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			past, err := getFinished(ctx, c, s, args[0])
 			if err != nil {
 				return err
 			}
+
 			x := copyForRerun(past, f.name)
 			x.Spec.DryRun = x.Spec.DryRun || f.dry
 			return c.Submit(ctx, s, "chaosexperiments", x, x.Spec.DryRun, func() error { return f.await(ctx, c, s, x) })
@@ -55,6 +57,7 @@ func getFinished(ctx context.Context, c *plugin.Client, s *plugin.Session, name 
 	if err := resources.Get(ctx, c, s, resources.Known("experiments"), name, stored); err != nil {
 		return nil, err
 	}
+
 	x := &v1alpha1.ChaosExperiment{}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(stored.Object, x); err != nil {
 		return nil, plugin.Failf("read experiment %s: %w", name, err)
@@ -63,6 +66,7 @@ func getFinished(ctx context.Context, c *plugin.Client, s *plugin.Session, name 
 		wait := fmt.Sprintf("%s wait experiment %s -n %s", c.Name, name, x.Namespace)
 		return nil, plugin.Failf("experiment %s is still %s: run `%s` first", name, resources.ExperimentPhase(x), wait)
 	}
+
 	// The copy would silently lose a field that this version does not know, such as a new kind of guard.
 	spec, _ := stored.Object["spec"].(map[string]any)
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(spec, &v1alpha1.ChaosExperimentSpec{}, true); err != nil {
@@ -78,6 +82,8 @@ func copyForRerun(past *v1alpha1.ChaosExperiment, name string) *v1alpha1.ChaosEx
 	if name == "" {
 		x.GenerateName = cmp.Or(past.GenerateName, past.Name+"-")
 	}
-	x.Spec.Abort, x.Spec.Suspend, x.Spec.StartAt = false, false, nil
+	x.Spec.Abort = false
+	x.Spec.Suspend = false
+	x.Spec.StartAt = nil
 	return x
 }

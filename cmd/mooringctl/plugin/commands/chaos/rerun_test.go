@@ -19,18 +19,23 @@ func TestRerunCopiesOnlyTheSpec(t *testing.T) {
 	past := plugintest.Experiment("past")
 	past.Spec.Guards = []v1alpha1.Guard{{GuardLimit: crdtypes.GuardLimit{MaxErrors: "2%"}}}
 	want := *past.Spec.DeepCopy()
-	past.Spec.Abort, past.Spec.Suspend, past.Spec.StartAt = true, true, new(metav1.Unix(1, 0))
-	past.Labels, past.Annotations = map[string]string{"schedule": "nightly"}, map[string]string{"ticket": "7"}
+	past.Spec.Abort = true
+	past.Spec.Suspend = true
+	past.Spec.StartAt = new(metav1.Unix(1, 0))
+	past.Labels = map[string]string{"schedule": "nightly"}
+	past.Annotations = map[string]string{"ticket": "7"}
 	past.Finalizers = []string{"mooring.dev/fault"}
 	past.OwnerReferences = []metav1.OwnerReference{{Kind: "ChaosSchedule", Name: "nightly"}}
 	past.Status = v1alpha1.ChaosExperimentStatus{Phase: v1alpha1.ExperimentAborted, RequestedBy: "olga"}
 	generated := past.DeepCopy()
-	generated.Name, generated.GenerateName = "freeze-abcde", "freeze-"
+	generated.Name = "freeze-abcde"
+	generated.GenerateName = "freeze-"
 	var created *v1alpha1.ChaosExperiment
-	c := plugintest.NewCluster(t, interceptor.Funcs{Create: func(_ context.Context, _ client.WithWatch, o client.Object, _ ...client.CreateOption) error {
-		created = o.(*v1alpha1.ChaosExperiment).DeepCopy()
-		return nil
-	}}, past, generated)
+	c := plugintest.NewCluster(t,
+		interceptor.Funcs{Create: func(_ context.Context, _ client.WithWatch, o client.Object, _ ...client.CreateOption) error {
+			created = o.(*v1alpha1.ChaosExperiment).DeepCopy()
+			return nil
+		}}, past, generated)
 	for _, tc := range []struct {
 		args []string
 		meta metav1.ObjectMeta
@@ -47,15 +52,21 @@ func TestRerunCopiesOnlyTheSpec(t *testing.T) {
 
 func TestRerunOfADryRunInjectsNoFault(t *testing.T) {
 	past := plugintest.Experiment("past")
-	past.Spec.DryRun, past.Status.Phase = true, v1alpha1.ExperimentDryRun
-	out, _, err := plugintest.NewCluster(t, plugintest.Controller(t, past.Status), past).Run(t.Context(), "chaos", "rerun", "past", "-o", "yaml")
+	past.Spec.DryRun = true
+	past.Status.Phase = v1alpha1.ExperimentDryRun
+	out, _, err := plugintest.NewCluster(t, plugintest.Controller(t, past.Status), past).Run(t.Context(), "chaos", "rerun", "past",
+		"-o", "yaml")
 	require.NoError(t, err)
 	require.Contains(t, out, "dryRun: true")
 }
 
 func TestRerunErrors(t *testing.T) {
-	active, newer, past := plugintest.Experiment("active"), plugintest.Experiment("newer"), plugintest.Experiment("past")
-	active.Status.Phase, newer.Status.Phase, past.Status.Phase = v1alpha1.ExperimentActive, v1alpha1.ExperimentRecovered, v1alpha1.ExperimentRecovered
+	active := plugintest.Experiment("active")
+	newer := plugintest.Experiment("newer")
+	past := plugintest.Experiment("past")
+	active.Status.Phase = v1alpha1.ExperimentActive
+	newer.Status.Phase = v1alpha1.ExperimentRecovered
+	past.Status.Phase = v1alpha1.ExperimentRecovered
 	hooks := plugintest.Controller(t, plugintest.ExperimentStatus(v1alpha1.ExperimentRefused))
 	hooks.Get = func(ctx context.Context, w client.WithWatch, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
 		if err := w.Get(ctx, key, o); err != nil || key.Name != "newer" {

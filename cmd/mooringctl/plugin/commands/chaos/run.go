@@ -71,10 +71,12 @@ func newRunCommand(c *plugin.Client) *cobra.Command {
 	fs.DurationVar(&f.duration, "duration", 0, "how long the fault lasts, such as 20s (default: from the template)")
 	fs.StringArrayVar(&f.guards, "guard", nil, specflags.GuardHelp+"; use none to remove the template's guards")
 	fs.BoolVar(&f.resume, "resume", false, "inject the fault again for the remaining time after an agent restart")
-	fs.StringVar(&f.onContainerRestart, "on-container-restart", "", "action for a fault that ends with its container: end, or resume to inject it into the new container\n"+
-		"for the remaining time (default: from the template, otherwise end)")
+	fs.StringVar(&f.onContainerRestart, "on-container-restart", "",
+		"action for a fault that ends with its container: end, or resume to inject it into the new container\n"+
+			"for the remaining time (default: from the template, otherwise end)")
 	fs.StringVar(&f.startAt, "start-at", "", "time at which the experiment starts, such as 2027-03-06T22:00:00+01:00 (default: now)")
-	fs.BoolVar(&f.allowWiderOutage, "allow-wider-outage", false, "keep the fault active when other members of the database cluster or their nodes fail")
+	fs.BoolVar(&f.allowWiderOutage, "allow-wider-outage", false,
+		"keep the fault active when other members of the database cluster or their nodes fail")
 	fs.Var(&f.acceptRisks, "accept-risk", "run despite these risks: unconfirmed-copy (a failover can lose data), blocked-commits\n"+
 		"(the primary can stop accepting writes), maintenance (a rollout, drain or backup) or\n"+
 		"liveness-restart (a probe restarts a server whose data may not survive)")
@@ -98,6 +100,7 @@ func run(ctx context.Context, c *plugin.Client, fs *pflag.FlagSet, f runOptions)
 	if err != nil {
 		return err
 	}
+
 	s, err := c.Open()
 	if err != nil {
 		return err
@@ -120,6 +123,7 @@ func (f runOptions) await(ctx context.Context, c *plugin.Client, s *plugin.Sessi
 	if x.Spec.Scenario != nil && !x.Spec.DryRun {
 		templates.PrintGuidance(c, &x.Spec.Scenario.Guidance)
 	}
+
 	// From here on, the command only reads.
 	c.Writing = false
 	if !f.watch && !x.Spec.DryRun && c.Format != reports.FormatJUnit {
@@ -133,6 +137,7 @@ func (f runOptions) await(ctx context.Context, c *plugin.Client, s *plugin.Sessi
 		ctx, cancel = context.WithTimeout(ctx, f.timeout)
 		defer cancel()
 	}
+
 	err := watchExperiment(ctx, c, s, x)
 	if x.Spec.DryRun {
 		err = c.DryRunError(ctx, err)
@@ -187,7 +192,10 @@ func (f runOptions) experiment(fs *pflag.FlagSet) (*v1alpha1.ChaosExperiment, er
 
 // apply copies the flags to x, except for the fault and its parameters.
 func (f runOptions) apply(x *v1alpha1.ChaosExperimentSpec) error {
-	x.Target.Policy, x.Target.Cluster, x.Target.Pods, x.DryRun = f.policy, f.cluster, f.pods, f.dry
+	x.Target.Policy = f.policy
+	x.Target.Cluster = f.cluster
+	x.Target.Pods = f.pods
+	x.DryRun = f.dry
 	if f.role != "" {
 		x.Target.Role = v1alpha1.Role(f.role)
 	}
@@ -195,6 +203,7 @@ func (f runOptions) apply(x *v1alpha1.ChaosExperimentSpec) error {
 		n := intstr.Parse(f.count)
 		x.Target.Count = &n
 	}
+
 	if err := f.applySite(&x.Target); err != nil {
 		return err
 	}
@@ -204,6 +213,7 @@ func (f runOptions) apply(x *v1alpha1.ChaosExperimentSpec) error {
 	if len(f.guards) > 0 {
 		x.Guards = nil
 	}
+
 	for _, text := range f.guards {
 		if text == "none" && len(f.guards) == 1 {
 			break
@@ -214,9 +224,11 @@ func (f runOptions) apply(x *v1alpha1.ChaosExperimentSpec) error {
 		}
 		x.Guards = append(x.Guards, g)
 	}
+
 	if f.resume {
 		x.OnAgentRestart = v1alpha1.Resume
 	}
+
 	switch f.onContainerRestart {
 	case "":
 	case "end":
@@ -226,13 +238,16 @@ func (f runOptions) apply(x *v1alpha1.ChaosExperimentSpec) error {
 	default:
 		return fmt.Errorf("invalid --on-container-restart %q: use end or resume", f.onContainerRestart)
 	}
+
 	if f.startAt != "" {
 		at, err := time.Parse(time.RFC3339, f.startAt)
 		if err != nil || at.Before(time.Now()) {
-			return fmt.Errorf("invalid --start-at %q: specify a future time with its UTC offset, such as 2027-03-06T22:00:00+01:00", f.startAt)
+			return fmt.Errorf("invalid --start-at %q: specify a future time with its UTC offset, such as 2027-03-06T22:00:00+01:00",
+				f.startAt)
 		}
 		x.StartAt = &metav1.Time{Time: at}
 	}
+
 	x.AllowWiderOutage = x.AllowWiderOutage || f.allowWiderOutage
 	x.AcceptRisks = f.acceptRisks.AddTo(x.AcceptRisks)
 	if f.keepGoing {
@@ -250,10 +265,12 @@ func fromTemplate(ctx context.Context, c *plugin.Client, s *plugin.Session, f ru
 	if t.Namespace == "" {
 		fmt.Fprintf(c.Out, "using the built-in template %s\n", t.Name)
 	}
+
 	x, err := templates.Experiment(t, f.policy, f.set, func(p chaos.Param) bool { return slices.Contains(t.Spec.Ask, p.Name) })
 	if err != nil {
 		return x, err
 	}
+
 	err = f.apply(&x)
 	return x, err
 }

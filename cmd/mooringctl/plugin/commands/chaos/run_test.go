@@ -21,34 +21,64 @@ import (
 )
 
 func TestRunExitsWellOnlyWhenTheExperimentRecovered(t *testing.T) {
-	start, end := metav1.NowMicro(), metav1.NewMicroTime(time.Now().Add(2*time.Second))
+	start := metav1.NowMicro()
+	end := metav1.NewMicroTime(time.Now().Add(2 * time.Second))
 	active := v1alpha1.ChaosTargetStatus{Pod: "orders-1", Node: "n1", State: v1alpha1.ChaosActive, StartedAt: &start, Hits: 7}
-	ended := v1alpha1.ChaosTargetStatus{Pod: "orders-1", Node: "n1", State: v1alpha1.ChaosEnded, StartedAt: &start, EndedAt: &end, Hits: 7, Recovered: true, Reason: "deadline"}
+	ended := v1alpha1.ChaosTargetStatus{
+		Pod:       "orders-1",
+		Node:      "n1",
+		State:     v1alpha1.ChaosEnded,
+		StartedAt: &start,
+		EndedAt:   &end,
+		Hits:      7,
+		Recovered: true,
+		Reason:    "deadline",
+	}
 	residue := ended
 	residue.Residue = []string{"cgroup.freeze: was 0, is 1"}
 	planned := v1alpha1.ChaosTargetStatus{Pod: "orders-1", State: v1alpha1.ChaosPending, Changes: []string{"freeze cgroup"}}
 	refused := plugintest.ExperimentStatus(v1alpha1.ExperimentRefused)
-	refused.Conditions = []metav1.Condition{{Type: v1alpha1.TargetsResolved, Status: metav1.ConditionFalse, Reason: "NoMatch", Message: "no pod matches"}}
+	refused.Conditions = []metav1.Condition{
+		{Type: v1alpha1.TargetsResolved, Status: metav1.ConditionFalse, Reason: "NoMatch", Message: "no pod matches"},
+	}
 	for name, row := range map[string]struct {
 		flags    []string
 		statuses []v1alpha1.ChaosExperimentStatus
 		status   int
 		says     string
 	}{
-		"recovered":         {[]string{"--watch"}, []v1alpha1.ChaosExperimentStatus{plugintest.ExperimentStatus("Active", active), plugintest.ExperimentStatus("Recovered", ended)}, 0, "orders-1: 7 hits, lasted 2s, recovered yes"},
-		"refused":           {[]string{"--watch"}, []v1alpha1.ChaosExperimentStatus{refused}, 1, "NoMatch: no pod matches"},
-		"aborted":           {[]string{"--watch"}, []v1alpha1.ChaosExperimentStatus{plugintest.ExperimentStatus("Aborted", ended)}, 1, "phase Aborted"},
-		"failed":            {[]string{"--watch"}, []v1alpha1.ChaosExperimentStatus{plugintest.ExperimentStatus("Failed", ended)}, 1, "phase Failed"},
-		"left something":    {[]string{"--watch"}, []v1alpha1.ChaosExperimentStatus{plugintest.ExperimentStatus("Recovered", residue)}, 1, "not rolled back: cgroup.freeze: was 0, is 1"},
-		"dry run":           {[]string{"--dry-run"}, []v1alpha1.ChaosExperimentStatus{plugintest.ExperimentStatus("DryRun", planned)}, 0, "orders-1 would change: freeze cgroup"},
-		"dry run, refused":  {[]string{"--dry-run"}, []v1alpha1.ChaosExperimentStatus{refused}, 1, "NoMatch"},
-		"not waited for":    {nil, nil, 0, "created"},
-		"not over in time":  {[]string{"--watch", "--timeout", "50ms"}, []v1alpha1.ChaosExperimentStatus{plugintest.ExperimentStatus("Active", active)}, 3, "created"},
+		"recovered": {
+			[]string{"--watch"}, []v1alpha1.ChaosExperimentStatus{
+				plugintest.ExperimentStatus("Active", active), plugintest.ExperimentStatus("Recovered", ended),
+			}, 0, "orders-1: 7 hits, lasted 2s, recovered yes",
+		},
+		"refused": {[]string{"--watch"}, []v1alpha1.ChaosExperimentStatus{refused}, 1, "NoMatch: no pod matches"},
+		"aborted": {
+			[]string{"--watch"}, []v1alpha1.ChaosExperimentStatus{plugintest.ExperimentStatus("Aborted", ended)}, 1, "phase Aborted",
+		},
+		"failed": {
+			[]string{"--watch"}, []v1alpha1.ChaosExperimentStatus{plugintest.ExperimentStatus("Failed", ended)}, 1, "phase Failed",
+		},
+		"left something": {
+			[]string{"--watch"}, []v1alpha1.ChaosExperimentStatus{plugintest.ExperimentStatus("Recovered", residue)}, 1,
+			"not rolled back: cgroup.freeze: was 0, is 1",
+		},
+		"dry run": {
+			[]string{"--dry-run"}, []v1alpha1.ChaosExperimentStatus{plugintest.ExperimentStatus("DryRun", planned)}, 0,
+			"orders-1 would change: freeze cgroup",
+		},
+		"dry run, refused": {[]string{"--dry-run"}, []v1alpha1.ChaosExperimentStatus{refused}, 1, "NoMatch"},
+		"not waited for":   {nil, nil, 0, "created"},
+		"not over in time": {
+			[]string{"--watch", "--timeout", "50ms"}, []v1alpha1.ChaosExperimentStatus{plugintest.ExperimentStatus("Active", active)}, 3,
+			"created",
+		},
 		"nobody takes care": {[]string{"--watch", "--timeout", "50ms"}, nil, 3, "created"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := plugintest.NewCluster(t, plugintest.Controller(t, row.statuses...))
-			args := append([]string{"chaos", "run", "--name", "x", "--policy", "orders", "--fault", "freeze", "--duration", "2s"}, row.flags...)
+			args := append([]string{"chaos", "run", "--name", "x", "--policy", "orders", "--fault", "freeze", "--duration", "2s"},
+				row.flags...)
 			out, _, err := c.Run(t.Context(), args...)
 			require.Equal(t, row.status, plugintest.ExitStatus(err), "%v\n%s", err, out)
 			if err != nil {
@@ -61,7 +91,8 @@ func TestRunExitsWellOnlyWhenTheExperimentRecovered(t *testing.T) {
 
 func TestInterruptedWatchExplainsHowToAbort(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	hooks := interceptor.Funcs{Watch: func(ctx context.Context, w client.WithWatch, l client.ObjectList, o ...client.ListOption) (watch.Interface, error) {
+	hooks := interceptor.Funcs{Watch: func(ctx context.Context, w client.WithWatch, l client.ObjectList,
+		o ...client.ListOption) (watch.Interface, error) {
 		defer cancel()
 		return w.Watch(ctx, l, o...)
 	}}
@@ -85,25 +116,30 @@ func TestWatchingOutlastsAnAPIServerThatGoesAway(t *testing.T) {
 
 		return w.Watch(ctx, l, o...)
 	}
-	_, errs, err := plugintest.NewCluster(t, hooks).Run(t.Context(), "chaos", "run", "--name", "x", "--policy", "orders", "--fault", "freeze", "--duration", "2s", "--watch")
+	_, errs, err := plugintest.NewCluster(t, hooks).Run(t.Context(), "chaos", "run", "--name", "x", "--policy", "orders", "--fault",
+		"freeze", "--duration", "2s", "--watch")
 	require.NoError(t, err)
 	require.Equal(t, 4, tries)
 	require.Equal(t, "cannot reach the API server (connection refused); retrying\n", errs)
 }
 
 func TestADeletedExperimentEndsTheWatch(t *testing.T) {
-	hooks := interceptor.Funcs{Watch: func(ctx context.Context, w client.WithWatch, l client.ObjectList, o ...client.ListOption) (watch.Interface, error) {
+	hooks := interceptor.Funcs{Watch: func(ctx context.Context, w client.WithWatch, l client.ObjectList,
+		o ...client.ListOption) (watch.Interface, error) {
 		require.NoError(t, w.Delete(ctx, plugintest.Experiment("x")))
 		return w.Watch(ctx, l, o...)
 	}}
-	_, _, err := plugintest.NewCluster(t, hooks).Run(t.Context(), "chaos", "run", "--name", "x", "--policy", "orders", "--fault", "freeze", "--duration", "2s", "--watch")
+	_, _, err := plugintest.NewCluster(t, hooks).Run(t.Context(), "chaos", "run", "--name", "x", "--policy", "orders", "--fault", "freeze",
+		"--duration", "2s", "--watch")
 	require.Equal(t, 1, plugintest.ExitStatus(err))
 	require.ErrorContains(t, err, "x was deleted")
 }
 
 func TestAbortEndsALiveExperimentAndLeavesOneThatIsOver(t *testing.T) {
-	live, over := plugintest.Experiment("live"), plugintest.Experiment("over")
-	live.Status.Phase, over.Status.Phase = v1alpha1.ExperimentActive, v1alpha1.ExperimentRecovered
+	live := plugintest.Experiment("live")
+	over := plugintest.Experiment("over")
+	live.Status.Phase = v1alpha1.ExperimentActive
+	over.Status.Phase = v1alpha1.ExperimentRecovered
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, live, over)
 	_, _, err := c.Run(t.Context(), "chaos", "abort", "live")
 	require.NoError(t, err)
@@ -143,10 +179,12 @@ func TestFilesAreReadStrictly(t *testing.T) {
 				require.ErrorContains(t, err, "remove one of them")
 				return
 			}
+
 			require.Equal(t, 2, plugintest.ExitStatus(err))
 			require.ErrorContains(t, err, row.says)
 		})
 	}
+
 	_, _, err := plugintest.NewCluster(t, interceptor.Funcs{}).Run(t.Context(), "chaos", "run", "-f", "/nonexistent")
 	require.Equal(t, 2, plugintest.ExitStatus(err))
 }
@@ -157,7 +195,9 @@ func TestTheBarOfAnExperimentGoesByItsTime(t *testing.T) {
 	at := func(d time.Duration) *metav1.MicroTime { return &metav1.MicroTime{Time: noon.Add(d)} }
 	x := plugintest.Experiment("x")
 	require.Equal(t, "  0%  pending", chaos.ExperimentProgress(c, x).String())
-	x.Status.Phase, x.Status.StartedAt, x.Status.Deadline = v1alpha1.ExperimentActive, at(-30*time.Second), at(90*time.Second)
+	x.Status.Phase = v1alpha1.ExperimentActive
+	x.Status.StartedAt = at(-30 * time.Second)
+	x.Status.Deadline = at(90 * time.Second)
 	require.Equal(t, " 25%  active, ends in 90s", chaos.ExperimentProgress(c, x).String())
 	x.Status.Deadline = at(-time.Second)
 	require.Equal(t, "100%  active", chaos.ExperimentProgress(c, x).String())

@@ -52,6 +52,8 @@ func (f runOptions) applySite(t *v1alpha1.ChaosTarget) error {
 	if f.role != "" || len(f.pods) > 0 || f.count != "" && f.count != "100%" {
 		return errors.New("--zone and --site target all instances in the site: remove --role, --pods and --count")
 	}
-	t.Site, t.Role, t.Count = site, "", new(intstr.FromString("100%"))
+	t.Site = site
+	t.Role = ""
+	t.Count = new(intstr.FromString("100%"))
 	return nil
 }

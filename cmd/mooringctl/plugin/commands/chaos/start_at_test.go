@@ -22,6 +22,7 @@ func TestRunSetsTheStartTimeAndAllowsAWiderOutage(t *testing.T) {
 	for _, at := range []string{"22:00", "2099-03-06T22:00:00", "2020-03-06T22:00:00Z"} {
 		require.ErrorContains(t, run(at), "specify a future time with its UTC offset", at)
 	}
+
 	require.NoError(t, run("2099-03-06T22:00:00+01:00"))
 	var x v1alpha1.ChaosExperiment
 	require.NoError(t, c.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "x"}, &x))

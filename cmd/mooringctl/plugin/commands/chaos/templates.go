@@ -31,6 +31,7 @@ func newTemplatesCommand(c *plugin.Client) *cobra.Command {
 			if builtin {
 				return printBuiltin(c, args)
 			}
+
 			s, err := c.Open()
 			if err != nil {
 				return err
@@ -42,6 +43,7 @@ func newTemplatesCommand(c *plugin.Client) *cobra.Command {
 				}
 				return c.Print(checked, func() error { return checked.Print(c) })
 			}
+
 			if len(args) == 0 {
 				all, err := templates.List(cmd.Context(), c, s)
 				if err != nil {
@@ -49,6 +51,7 @@ func newTemplatesCommand(c *plugin.Client) *cobra.Command {
 				}
 				return resources.Print(c, s, resources.Known("templates"), all, false)
 			}
+
 			t, err := templates.Get(cmd.Context(), c, s, args[0])
 			if err != nil {
 				return err
@@ -70,6 +73,7 @@ func printBuiltin(c *plugin.Client, args []string) error {
 		}
 		return printTemplate(c, t)
 	}
+
 	all, err := templates.Library()
 	if err != nil {
 		return err

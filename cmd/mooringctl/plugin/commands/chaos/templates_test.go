@@ -33,6 +33,7 @@ func TestEveryScenarioOfTheLibraryRuns(t *testing.T) {
 			for _, p := range k.Params {
 				params[p.Name] = p
 			}
+
 			args := []string{"chaos", "run", "--template", template.Name, "--policy", "orders", "--name", template.Name}
 			want := template.Experiment("orders")
 			for _, ask := range template.Spec.Ask {
@@ -45,6 +46,7 @@ func TestEveryScenarioOfTheLibraryRuns(t *testing.T) {
 					require.NoError(t, faultspec.Set(&want.Fault, ask, params[ask].Example))
 				}
 			}
+
 			out, _, err := c.Run(t.Context(), args...)
 			require.NoError(t, err)
 			require.Contains(t, out, "Emergency steps:\n  1. ")
@@ -57,8 +59,10 @@ func TestEveryScenarioOfTheLibraryRuns(t *testing.T) {
 
 func TestFlagsOverrideTheTemplate(t *testing.T) {
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, plugintest.Scenarios(t)...)
-	_, _, err := c.Run(t.Context(), "chaos", "run", "--name", "x", "--template", "replica-behind", "--policy", "orders", "--set", "delay=5s", "--set", "replication=false",
-		"--duration", "10s", "--role", "primary", "--cluster", "a", "--count", "2", "--pods", "a-0,a-1", "--guard", "max-errors=2%", "--resume", "--on-container-restart", "resume")
+	_, _, err := c.Run(t.Context(), "chaos", "run", "--name", "x", "--template", "replica-behind", "--policy", "orders", "--set",
+		"delay=5s", "--set", "replication=false",
+		"--duration", "10s", "--role", "primary", "--cluster", "a", "--count", "2", "--pods", "a-0,a-1", "--guard", "max-errors=2%",
+		"--resume", "--on-container-restart", "resume")
 	require.NoError(t, err)
 	var x v1alpha1.ChaosExperiment
 	require.NoError(t, c.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "x"}, &x))
@@ -74,7 +78,8 @@ func TestFlagsOverrideTheTemplate(t *testing.T) {
 	require.Equal(t, v1alpha1.Resume, x.Spec.OnContainerRestart)
 	require.Equal(t, "replica-behind", x.Spec.Scenario.Template)
 
-	_, _, err = c.Run(t.Context(), "chaos", "run", "--name", "y", "--template", "replica-behind", "--policy", "orders", "--guard", "none", "--on-container-restart", "end")
+	_, _, err = c.Run(t.Context(), "chaos", "run", "--name", "y", "--template", "replica-behind", "--policy", "orders", "--guard", "none",
+		"--on-container-restart", "end")
 	require.NoError(t, err)
 	require.NoError(t, c.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "y"}, &x))
 	require.Empty(t, x.Spec.Guards)
@@ -92,16 +97,20 @@ func TestTemplatesAreListedAndShown(t *testing.T) {
 	out, _, err = c.Run(t.Context(), "chaos", "templates", "hot-digest-slow")
 	require.NoError(t, err)
 	for _, says := range []string{
-		"Hypothesis:\n  The application tolerates", "Expected result:", "  1. Stop the fault", "Experiment:\n  duration: 1m0s\n", "    statementDelay:",
-		"--template hot-digest-slow --policy POLICY --set 'statement=select * from accounts where id = ?'\n", "\n  --set delay=100ms  latency added", "--set replication=true",
+		"Hypothesis:\n  The application tolerates", "Expected result:", "  1. Stop the fault", "Experiment:\n  duration: 1m0s\n",
+		"    statementDelay:",
+		"--template hot-digest-slow --policy POLICY --set 'statement=select * from accounts where id = ?'\n",
+		"\n  --set delay=100ms  latency added", "--set replication=true",
 	} {
 		require.Contains(t, out, says)
 	}
+
 	for _, args := range [][]string{{"chaos", "templates", "ghost"}, {"chaos", "run", "--template", "ghost", "--policy", "orders"}} {
 		_, _, err = c.Run(t.Context(), args...)
 		require.Equal(t, 1, plugintest.ExitStatus(err))
 		require.ErrorContains(t, err, "connection-storm, connections-refused")
 	}
+
 	out, _, err = c.Run(t.Context(), "chaos", "templates", "-n", "bank")
 	require.NoError(t, err)
 	require.Regexp(t, `\(built-in\) +primary-frozen +freeze +1m`, out)
@@ -115,7 +124,8 @@ func TestTemplatesAreListedAndShown(t *testing.T) {
 
 func TestTemplateInTheNamespaceOverridesTheBuiltinOne(t *testing.T) {
 	own := plugintest.Scenarios(t)[2].(*v1alpha1.ChaosTemplate)
-	own.Name, own.Spec.Proves = "primary-frozen", "Our own."
+	own.Name = "primary-frozen"
+	own.Spec.Proves = "Our own."
 	run := []string{"chaos", "run", "--template", "primary-frozen", "--policy", "orders"}
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, own)
 	out, _, err := c.Run(t.Context(), run...)
@@ -130,7 +140,8 @@ func TestTemplateInTheNamespaceOverridesTheBuiltinOne(t *testing.T) {
 	require.Equal(t, 1, strings.Count(out, " primary-frozen "), out)
 	require.Regexp(t, `shop +primary-frozen .* Our own`, out)
 
-	unreadable := interceptor.Funcs{Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+	unreadable := interceptor.Funcs{Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object,
+		...client.GetOption) error {
 		return plugintest.Forbidden(v1alpha1.GroupName, "chaostemplates", "get")
 	}}
 	_, _, err = plugintest.NewCluster(t, unreadable, own).Run(t.Context(), run...)
@@ -150,6 +161,7 @@ func TestBuiltinTemplatesNeedNoCluster(t *testing.T) {
 		want[i].SetNamespace("")
 		require.Equal(t, want[i], &printed.Items[i])
 	}
+
 	out, _, err = c.Run(t.Context(), "chaos", "templates", "--builtin", "primary-frozen")
 	require.NoError(t, err)
 	require.Contains(t, out, "A primary that hangs")

@@ -15,7 +15,9 @@ import (
 
 // watchExperiment prints the progress of an experiment and updates x to its last version. It returns
 // nil only if the experiment ends in a wanted phase and is fully rolled back.
-func watchExperiment(ctx context.Context, c *plugin.Client, s *plugin.Session, x *v1alpha1.ChaosExperiment, want ...v1alpha1.ExperimentPhase) error {
+func watchExperiment(
+	ctx context.Context, c *plugin.Client, s *plugin.Session, x *v1alpha1.ChaosExperiment, want ...v1alpha1.ExperimentPhase,
+) error {
 	above, r, bar := progress.WithBar(c)
 	defer bar.Close()
 
@@ -43,7 +45,8 @@ func watchExperiment(ctx context.Context, c *plugin.Client, s *plugin.Session, x
 	})
 	last.DeepCopyInto(x)
 	if err != nil {
-		return progress.StoppedError(c, err, "experiment "+x.Name, fmt.Sprintf("stop it with `%s chaos abort %s -n %s`", c.Name, x.Name, x.Namespace))
+		return progress.StoppedError(c, err, "experiment "+x.Name,
+			fmt.Sprintf("stop it with `%s chaos abort %s -n %s`", c.Name, x.Name, x.Namespace))
 	}
 	r.Summary(x)
 	return r.WithoutRepeat(resources.ExperimentError(x, want...))

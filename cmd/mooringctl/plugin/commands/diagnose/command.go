@@ -63,9 +63,11 @@ func show[Request any](
 	if err != nil {
 		return err
 	}
+
 	for _, d := range reply.Databases {
 		d.Conclude()
 	}
+
 	r.addLogs(ctx, reply)
 	if err := r.Print(reply, func() error {
 		_, err := fmt.Fprint(r.Out, screen.Sections(sections(reply)...))
@@ -90,11 +92,13 @@ func failures(reply *query.Reply) (lines []string) {
 			}
 		}
 	}
+
 	for _, in := range reply.Instances {
 		if in.Error != "" {
 			lines = append(lines, in.Name+": "+in.Error)
 		}
 	}
+
 	for _, node := range reply.MissingNodes {
 		lines = append(lines, fmt.Sprintf("the result lacks node %q: run `kubectl mooring status` to check its agent", node))
 	}

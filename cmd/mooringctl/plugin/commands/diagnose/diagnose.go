@@ -62,10 +62,12 @@ func (r *request) diagnosis(reply *query.Reply) (sections []string) {
 			omitQuietMembers(d, omitted)
 		}
 	}
+
 	for _, l := range reply.Layers {
 		omitDataNodes(l.Value, omitted)
 		sections = append(sections, view.Layers(l.Value))
 	}
+
 	for _, in := range reply.Instances {
 		if omitted[in.Name] && in.Termination == nil && in.Sessions.Value == nil {
 			continue

@@ -25,7 +25,8 @@ func run(t *testing.T, line string) (out string, sent v1alpha1.DiagnosticQuerySp
 	c := plugintest.NewCluster(t, interceptor.Funcs{})
 	var second int64
 	c.Diagnose = func(spec v1alpha1.DiagnosticQuerySpec) query.Reply {
-		sent, second = spec, second+5
+		sent = spec
+		second = second + 5
 		in := query.Instance{Name: "orders-0"}
 		in.Diagnosis.Value = &agentpb.DiagnoseReply{
 			Explain: &agentpb.ExplainReply{
@@ -47,6 +48,7 @@ func run(t *testing.T, line string) (out string, sent v1alpha1.DiagnosticQuerySp
 		if spec.Pod != "" {
 			return query.Reply{Instances: []query.Instance{in}}
 		}
+
 		return query.Reply{
 			Instances: []query.Instance{in, {Name: "orders-1", Error: "no agent"}},
 			Layers: []query.Message[*agentpb.Layers]{{Value: &agentpb.Layers{
@@ -142,8 +144,9 @@ func TestInvalidInputSendsNoQuery(t *testing.T) {
 
 func TestErrorsNameTheNextStep(t *testing.T) {
 	for want, cause := range map[string]error{
-		"bind the ClusterRole mooring-diagnose with a RoleBinding in shop": plugintest.Forbidden(v1alpha1.GroupName, "diagnosticqueries", "create"),
-		"apply the CRDs of this release":                                   &meta.NoKindMatchError{},
+		"bind the ClusterRole mooring-diagnose with a RoleBinding in shop": plugintest.Forbidden(v1alpha1.GroupName, "diagnosticqueries",
+			"create"),
+		"apply the CRDs of this release": &meta.NoKindMatchError{},
 	} {
 		c := plugintest.NewCluster(t, interceptor.Funcs{
 			Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error { return cause },

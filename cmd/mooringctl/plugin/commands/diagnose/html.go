@@ -20,7 +20,8 @@ func (r *request) exportHTML(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	spec, end := r.spec, r.Now()
+	spec := r.spec
+	end := r.Now()
 
 	if spec.At != nil {
 		end = spec.At.Time
@@ -33,7 +34,8 @@ func (r *request) exportHTML(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		periods, missing = append(periods, p), append(missing, failures(&p.Reply)...)
+		periods = append(periods, p)
+		missing = append(missing, failures(&p.Reply)...)
 	}
 	start := end.Add(-time.Duration(spec.WindowSeconds) * time.Second)
 	if err := page.Export(r.Out, start, end, r.Now(), periods...); err != nil {

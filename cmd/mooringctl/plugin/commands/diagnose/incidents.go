@@ -43,6 +43,7 @@ func (r *request) incidents(reply *query.Reply) []string {
 	if len(byName) == 0 {
 		return nil
 	}
+
 	view := screen.Diagnosis{Columns: screen.Columns(r.Out, 110), Zone: time.Local, Brief: r.Format != "wide" || r.spec.Pod == ""}
 	return []string{view.Incidents(byName), verdict.Basis{NotChecked: unread(reply)}.Omissions()}
 }

@@ -11,7 +11,10 @@ import (
 	"github.com/mooring-dev/mooring/cmd/mooringctl/screen"
 )
 
-const maxLogLines, maxLogLine = 6, 300
+const (
+	maxLogLines = 6
+	maxLogLine  = 300
+)
 
 var (
 	serverError = regexp.MustCompile(`(?i)\b(fatal|panic)\b|\[error\]|(by|got) signal|assertion fail|out of memory|` +
@@ -38,6 +41,7 @@ func errorLines(log string) (lines []string) {
 			lines = append(lines, state.Truncate(withoutValues(screen.OneLine(line)), maxLogLine, "…"))
 		}
 	}
+
 	lines = slices.Compact(lines)
 	first := max(0, len(lines)-maxLogLines)
 	for _, line := range lines[:first] {
@@ -62,6 +66,7 @@ func plainLine(line string) string {
 	if json.Unmarshal([]byte(line), &x) != nil {
 		return line
 	}
+
 	if r := cmp.Or(x.Record, x.record); r.Severity != "" {
 		return r.Severity + ":  " + r.Message
 	}

@@ -54,7 +54,8 @@ func NewQueryPlanCommand(c *plugin.Client) *cobra.Command {
 func (r *request) showPlans(reply *query.Reply) error {
 	view := screen.QueryPlan{Columns: screen.Columns(r.Out, 110), Now: time.Now()}
 	var sections []string
-	missing, found := failures(reply), false
+	missing := failures(reply)
+	found := false
 	for _, in := range reply.Instances {
 		own := in.Plan.Value
 		if own == nil {
@@ -66,10 +67,12 @@ func (r *request) showPlans(reply *query.Reply) error {
 		if len(own.GetPlans()) == 0 {
 			continue
 		}
+
 		found = found || own.GetUnavailable() == ""
 		if len(reply.Instances) > 1 {
 			sections = append(sections, in.Name)
 		}
+
 		sections = append(sections, view.Sections(own)...)
 		if peer := in.PeerPlan; peer != nil && peer.Differs(own.GetPlans()[0]) {
 			sections = append(sections, view.Tree("Different plan on "+peer.Name+" of shard "+peer.Shard, peer.Plan.Value))
@@ -77,6 +80,7 @@ func (r *request) showPlans(reply *query.Reply) error {
 			sections = append(sections, peer.Comparison(own.GetPlans()[0])+".")
 		}
 	}
+
 	err := r.Print(reply, func() error {
 		_, err := fmt.Fprint(r.Out, screen.Sections(sections...))
 		return err

@@ -18,7 +18,8 @@ func TestQueryPlan(t *testing.T) {
 		Plans:  []*agentpb.ExecutionPlan{{Root: &agentpb.PlanNode{Operator: "Sort", Children: []*agentpb.PlanNode{scan}}}},
 		Advice: []*agentpb.IndexAdvice{{Ddl: `CREATE INDEX ON "账户  x" ("a");`, Writes: []*agentpb.AffectedStatement{{Text: "insert"}}}},
 	}
-	c, queries := plugintest.NewCluster(t, interceptor.Funcs{}), 0
+	c := plugintest.NewCluster(t, interceptor.Funcs{})
+	queries := 0
 	c.Diagnose = func(v1alpha1.DiagnosticQuerySpec) query.Reply {
 		queries++
 		return query.Reply{Instances: []query.Instance{{Name: "orders-0", Plan: query.Message[*agentpb.QueryPlanReply]{Value: plan}}}}

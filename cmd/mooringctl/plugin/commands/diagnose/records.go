@@ -60,7 +60,8 @@ func NewRecordsCommand(c *plugin.Client) *cobra.Command {
 		return plugin.Conclude(reply.Verdict())
 	})
 	f.addFlags(cmd, time.Hour)
-	flags, s := cmd.Flags(), &f.search
+	flags := cmd.Flags()
+	s := &f.search
 	flags.StringSliceVar(&s.Kinds, "kind", nil, "kinds or classes: "+strings.Join(agentpb.StoredKinds(), ", ")+" (default: all)")
 	flags.DurationVar(&f.minDuration, "min-duration", 0, "shortest duration, such as 500ms")
 	flags.StringVar(&f.digest, "digest", "", "ID of a statement, or its start")

@@ -26,7 +26,12 @@ func withRecords(t *testing.T, n int, user string) *plugintest.Cluster {
 		first, _ := strconv.Atoi(spec.Records.Cursor) // it is empty on the first page
 		next := min(n, first+int(spec.Records.Limit))
 		for i := first; i < next; i++ {
-			x := &agentpb.Record{Time: timestamppb.New(time.Unix(1e9-int64(i/3), 0)), User: user, Rows: uint64(i), Tags: map[string]string{"route": user}}
+			x := &agentpb.Record{
+				Time: timestamppb.New(time.Unix(1e9-int64(i/3), 0)),
+				User: user,
+				Rows: uint64(i),
+				Tags: map[string]string{"route": user},
+			}
 			reply.Records = append(reply.Records, query.Record{Member: "orders-0", Record: query.Message[*agentpb.Record]{Value: x}})
 		}
 
@@ -68,9 +73,15 @@ func TestRecordsRejectsABadSearchAndFailsForAMissingMember(t *testing.T) {
 		return query.Records{Members: []query.SearchedMember{{Name: "orders-1", Error: "no agent"}}}
 	}
 	for flag, message := range map[string]string{
-		"--digest=select 1": "not SQL", "--trace-id=12": "32 hexadecimal", "--tag=route": "NAME=VALUE", "--kind=fast": "one of slow",
-		"--group-by=table,table": "only once", "--group-by=day": "tag:NAME", "--limit=0": "--limit", "--execution=2027-01-01T00:00:00Z": "its pod",
-		"--slowest": "orders-1 was not searched: no agent",
+		"--digest=select 1":                "not SQL",
+		"--trace-id=12":                    "32 hexadecimal",
+		"--tag=route":                      "NAME=VALUE",
+		"--kind=fast":                      "one of slow",
+		"--group-by=table,table":           "only once",
+		"--group-by=day":                   "tag:NAME",
+		"--limit=0":                        "--limit",
+		"--execution=2027-01-01T00:00:00Z": "its pod",
+		"--slowest":                        "orders-1 was not searched: no agent",
 	} {
 		_, _, err := c.Run(t.Context(), "records", flag)
 		require.ErrorContains(t, err, message, flag)
@@ -79,10 +90,12 @@ func TestRecordsRejectsABadSearchAndFailsForAMissingMember(t *testing.T) {
 
 func TestEachPageOfAnExportHasTheGivenPeriod(t *testing.T) {
 	c := withRecords(t, v1alpha1.MaxRecords+1, "ann")
-	page, ends := c.Records, []int64{}
+	page := c.Records
+	ends := []int64{}
 	c.Records = func(spec v1alpha1.DiagnosticQuerySpec) query.Records {
 		reply := page(spec)
-		reply.To, ends = spec.At.Time, append(ends, spec.At.Unix())
+		reply.To = spec.At.Time
+		ends = append(ends, spec.At.Unix())
 		return reply
 	}
 	_, _, err := c.Run(t.Context(), "records", "--limit=9999", "--at=1h", "-o", "csv")

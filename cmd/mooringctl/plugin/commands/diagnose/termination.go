@@ -23,6 +23,7 @@ func (r *request) addLogs(ctx context.Context, reply *query.Reply) {
 		if t == nil {
 			continue
 		}
+
 		switch log, err := r.session.TailLog(ctx, t.Pod, t.Container, t.Previous); {
 		case apierrors.IsForbidden(err):
 			t.LogError = "you need the permission to get pods/log"
@@ -40,12 +41,14 @@ func (r *request) termination(t *query.Termination) string {
 	if t == nil {
 		return ""
 	}
+
 	log := "No error was recognized at the end of its log."
 	if t.LogError != "" {
 		log = "Its log cannot be read: " + t.LogError
 	} else if len(t.Log) > 0 {
 		log = "Last errors in its log, without values:\n  " + strings.Join(t.Log, "\n  ")
 	}
+
 	command := fmt.Sprintf("kubectl logs -n %s %s -c %s", r.session.Namespace, t.Pod, t.Container)
 	if t.Previous {
 		command += " --previous"

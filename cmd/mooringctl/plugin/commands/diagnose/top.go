@@ -126,20 +126,30 @@ func (t *top) printBetweenReadings(reply *query.Reply, end time.Time) error {
 	var before, after []trend.Sample
 	var covered time.Duration
 	for _, in := range reply.Instances {
-		old, now := screen.Samples(in.Diagnosis.Value.GetCountersBefore()), screen.Samples(in.Diagnosis.Value.GetCounters())
+		old := screen.Samples(in.Diagnosis.Value.GetCountersBefore())
+		now := screen.Samples(in.Diagnosis.Value.GetCounters())
 		if len(old) != 1 || len(now) != 1 {
 			continue
 		}
+
 		now[0].Name = in.Name
 		if slices.ContainsFunc(after, func(s trend.Sample) bool { return s.ID == now[0].ID }) {
-			old[0].ID, now[0].ID = in.Name, in.Name // a pod that has moved has the same ID on both nodes
+			old[0].ID = in.Name
+			now[0].ID = in.Name // a pod that has moved has the same ID on both nodes
 		}
-		before, after, covered = append(before, old[0]), append(after, now[0]), max(covered, now[0].Time.Sub(old[0].Time))
+
+		before = append(before, old[0])
+		after = append(after, now[0])
+		covered = max(covered, now[0].Time.Sub(old[0].Time))
 	}
+
 	f := screen.Build(before, after, t.show.Digests, t.show.Sort)
 	f.ShowDatabases(reply.Databases, t.databaseView(t.show.Sort))
 	f.LimitTransactions(t.show.Transactions)
-	f.Namespace, f.Missing, f.Time, f.Interval = t.session.Namespace, failures(reply), end, covered.Seconds()
+	f.Namespace = t.session.Namespace
+	f.Missing = failures(reply)
+	f.Time = end
+	f.Interval = covered.Seconds()
 	return t.print(f)
 }
 
@@ -159,7 +169,8 @@ func (t *top) print(f screen.Frame) error {
 
 // keep makes a reply the latest sample.
 func (t *top) keep(reply *query.Reply) {
-	t.old, t.now = t.now, sample{at: time.Now(), databases: reply.Databases, failures: failures(reply)}
+	t.old = t.now
+	t.now = sample{at: time.Now(), databases: reply.Databases, failures: failures(reply)}
 	for _, in := range reply.Instances {
 		for _, s := range screen.Samples(in.Diagnosis.Value.GetCounters()) {
 			s.Name = in.Name
@@ -177,6 +188,7 @@ func (t *top) next(ctx context.Context, sort string) (screen.Frame, error) {
 		}
 		t.keep(reply)
 	}
+
 	missing := slices.Clone(t.now.failures)
 	var fresh []trend.Sample
 	for _, s := range t.now.instances {
@@ -186,9 +198,13 @@ func (t *top) next(ctx context.Context, sort string) (screen.Frame, error) {
 			fresh = append(fresh, s)
 		}
 	}
+
 	f := screen.Build(t.old.instances, fresh, t.show.Digests, sort)
 	f.ShowDatabases(t.now.databases, t.databaseView(sort))
 	f.LimitTransactions(t.show.Transactions)
-	f.Namespace, f.Missing, f.Time, f.Interval = t.session.Namespace, missing, t.now.at, t.now.at.Sub(t.old.at).Seconds()
+	f.Namespace = t.session.Namespace
+	f.Missing = missing
+	f.Time = t.now.at
+	f.Interval = t.now.at.Sub(t.old.at).Seconds()
 	return f, nil
 }

@@ -24,24 +24,35 @@ func explainExperiment(name string, x *v1alpha1.ChaosExperimentSpec) (Explanatio
 	if peers := faultspec.Peers(&x.Fault); peers != "" {
 		chosen["peers"] = "resolved at start (" + peers + ")"
 	}
+
 	whose := "the policy chosen at run time"
 	if x.Target.Policy != "" {
 		whose = "policy " + x.Target.Policy
 	}
+
 	targets := report.Whom(&x.Target) + " of " + whose
-	e, err := chaos.Explain(chaos.Spec{UID: "explained", Kind: kind, Instance: "each target", Params: params, Duration: x.Duration.Duration}, chosen)
+	e, err := chaos.Explain(chaos.Spec{
+		UID:      "explained",
+		Kind:     kind,
+		Instance: "each target",
+		Params:   params,
+		Duration: x.Duration.Duration,
+	}, chosen)
 	if err != nil {
 		return s, fmt.Errorf("%s: %w", name, err)
 	}
+
 	waits, err := x.StartingDeadline.Or(faultspec.StartWithin)
 	if err != nil {
 		return s, fmt.Errorf("%s: startingDeadline: %w", name, err)
 	}
+
 	waits = max(waits, faultspec.StartWithin)
 	s.AtMost.Duration = waits + x.Duration.Duration + faultspec.StartAllowance
 	if x.Scenario != nil {
 		s.addf("Hypothesis: %s", x.Scenario.Proves)
 	}
+
 	switch {
 	case x.DryRun:
 		s.addf("Dry run: the experiment is checked and planned, but no fault is injected")
@@ -52,6 +63,7 @@ func explainExperiment(name string, x *v1alpha1.ChaosExperimentSpec) (Explanatio
 	default:
 		s.addf("Start deadline: %v", waits)
 	}
+
 	if x.StartAt != nil && !x.DryRun {
 		late, _ := x.StartingDeadline.Or(0) // parsed above
 		s.addf("Start time: %s; rejected if it has not started %v later", x.StartAt.UTC().Format(time.RFC3339), late+faultspec.LateStart)
@@ -62,12 +74,14 @@ func explainExperiment(name string, x *v1alpha1.ChaosExperimentSpec) (Explanatio
 			s.AtMost.Duration += faultspec.CanaryTime(x.Canary)
 		}
 	}
+
 	s.addf("Fault: %s", kind)
 	effect, parameters, _ := strings.Cut(e.Does, " Parameters: ")
 	s.addf("Effect: %s", effect)
 	if parameters != "" {
 		s.addf("Parameters: %s", strings.TrimSuffix(parameters, "."))
 	}
+
 	s.addf("Targets: %s", targets)
 	k, _ := chaos.Find(kind)
 	if prerequisite := k.Prerequisite(); prerequisite != "" {
@@ -76,6 +90,7 @@ func explainExperiment(name string, x *v1alpha1.ChaosExperimentSpec) (Explanatio
 	if k.WholeNode() || k.Family == chaos.Custom {
 		s.addf("Scope: %s", e.Whom) // these faults affect more than their targets
 	}
+
 	ends := e.Ends
 	if k.Lasts() {
 		s.addf("Duration: %v", x.Duration.Duration)
@@ -83,6 +98,7 @@ func explainExperiment(name string, x *v1alpha1.ChaosExperimentSpec) (Explanatio
 			ends = rest
 		}
 	}
+
 	s.addf("Ends: %s", ends)
 	for _, risk := range x.AcceptRisks {
 		s.addf("Accepted risk: %s", risk)
@@ -91,23 +107,28 @@ func explainExperiment(name string, x *v1alpha1.ChaosExperimentSpec) (Explanatio
 		s.addf("Timeout: %v", x.Duration.Duration)
 		return s, nil // such a fault cannot be stopped early
 	}
+
 	for i := range x.Guards {
 		s.addf("%s", explainGuard(&x.Guards[i]))
 	}
+
 	for i := range x.Metrics {
 		m := &x.Metrics[i]
-		s.addf("Guard: stop if Prometheus metric %q is %s for %s", m.Name, cmp.Or(screen.Prefixed("below ", m.Min), screen.Prefixed("above ", m.Max)), guardTolerance(m.For))
+		s.addf("Guard: stop if Prometheus metric %q is %s for %s", m.Name,
+			cmp.Or(screen.Prefixed("below ", m.Min), screen.Prefixed("above ", m.Max)), guardTolerance(m.For))
 	}
 	if x.AllowWiderOutage {
 		s.addf("Wider outage: the fault continues if other members or their nodes fail")
 	} else {
 		s.addf("Wider outage: stop if another failure exceeds the availability limit, or if another member's node is not ready")
 	}
+
 	if x.OnControlLoss == v1alpha1.ContinueUntilDeadline {
 		s.addf("Controller unreachable: the fault continues until its deadline")
 	} else {
 		s.addf("Controller unreachable: the agent stops the fault after %v", faultspec.Lease)
 	}
+
 	after := map[v1alpha1.OnRestart]string{v1alpha1.Resume: "injected again for the remaining time"}
 	s.addf("After an agent restart: %s", cmp.Or(after[x.OnAgentRestart], "stopped, not injected again"))
 	s.addf("If it ends with its container: %s", cmp.Or(after[x.OnContainerRestart], "not injected again"))
@@ -143,6 +164,7 @@ func explainGuard(g *v1alpha1.Guard) string {
 	if g.Of == v1alpha1.GuardTargets {
 		who = "a target"
 	}
+
 	than := func(limit string) string {
 		if share, relative := strings.CutSuffix(limit, "%"); relative {
 			return share + "% of baseline"

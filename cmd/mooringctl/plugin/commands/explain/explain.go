@@ -61,14 +61,17 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 			if f.file == "" {
 				return errors.New("explain: specify a FILE with Mooring resources, or - for standard input")
 			}
+
 			stories, err := explainFile(cmd.Context(), c, cmd.Flags(), f)
 			if err != nil {
 				return err
 			}
+
 			whole := stories[0]
 			if len(stories) > 1 {
 				whole = Explanation{Name: "List", Says: []string{fmt.Sprintf("Resources: %d", len(stories))}, Parts: stories}
 			}
+
 			return c.Print(whole, func() error {
 				for i, s := range stories {
 					if i > 0 {

@@ -38,7 +38,9 @@ func TestExplainSaysWhatAFileWouldDoWithoutACluster(t *testing.T) {
 			"Windows: from 02:00 to 04:00 (every day)", "Blackout: 2026-12-28T00:00:00Z to 2027-01-08T00:00:00Z, ",
 			"\n  each experiment\n    Max duration: 1m12s\n    Start deadline",
 		},
-		"scenarios/replica-behind.yaml --policy orders --set delay=5s --duration 30s": {"Max duration: 42s", "Hypothesis: The application ", "delay 5s", "of policy orders"},
+		"scenarios/replica-behind.yaml --policy orders --set delay=5s --duration 30s": {
+			"Max duration: 42s", "Hypothesis: The application ", "delay 5s", "of policy orders",
+		},
 		"scenarios/node-lost.yaml":       {"Scope: The fault affects the whole node of each target"},
 		"scenarios/hot-digest-slow.yaml": {"of the policy chosen at run time", "Required parameters: statement (example values are shown)"},
 	} {
@@ -50,6 +52,7 @@ func TestExplainSaysWhatAFileWouldDoWithoutACluster(t *testing.T) {
 			}
 		})
 	}
+
 	out, _, err := c.Run(t.Context(), "explain", plugintest.DeployDir+"examples/killed-primary.yaml")
 	require.NoError(t, err)
 	require.NotContains(t, out, "Controller unreachable", "it is over by then")

@@ -93,7 +93,8 @@ func workflowTemplate(
 		if t.Name != name {
 			continue
 		}
-		own, workflow := cmp.Or(t.Namespace, c.Namespace), cmp.Or(w.Namespace, c.Namespace)
+		own := cmp.Or(t.Namespace, c.Namespace)
+		workflow := cmp.Or(w.Namespace, c.Namespace)
 		if own == workflow {
 			return t, nil
 		}
@@ -101,10 +102,12 @@ func workflowTemplate(
 			return nil, fmt.Errorf("only one of the workflow and its template %q has a namespace: pass --namespace", name)
 		}
 	}
+
 	s, err := c.Open()
 	if err != nil {
 		return nil, err
 	}
+
 	placed := w.DeepCopy()
 	if err := c.SetNamespace(s, placed); err != nil {
 		return nil, err

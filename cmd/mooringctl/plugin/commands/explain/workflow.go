@@ -13,9 +13,12 @@ import (
 )
 
 // explainWorkflow describes each step of a workflow, using the current version of its templates.
-func explainWorkflow(ctx context.Context, c *plugin.Client, name string, w *v1alpha1.ChaosWorkflow, templates []*v1alpha1.ChaosTemplate) (Explanation, error) {
+func explainWorkflow(
+	ctx context.Context, c *plugin.Client, name string, w *v1alpha1.ChaosWorkflow, templates []*v1alpha1.ChaosTemplate,
+) (Explanation, error) {
 	s := Explanation{Name: name}
-	experiments, lengths := map[string]Explanation{}, map[string]time.Duration{}
+	experiments := map[string]Explanation{}
+	lengths := map[string]time.Duration{}
 	for i := range w.Spec.Experiments {
 		x := &w.Spec.Experiments[i]
 		t, err := workflowTemplate(ctx, c, w, x.Template, templates)
@@ -43,7 +46,8 @@ func explainWorkflow(ctx context.Context, c *plugin.Client, name string, w *v1al
 	if w.Spec.Suspend {
 		s.addf("Suspended: no step starts until spec.suspend is unset")
 	}
-	s.addf("Controller unreachable: no step starts until it is back, and none more than %v late; active faults end as listed below", faultspec.LateStart)
+	s.addf("Controller unreachable: no step starts until it is back, and none more than %v late; active faults end as listed below",
+		faultspec.LateStart)
 	for i := range w.Spec.Steps {
 		part, err := explainStep(&w.Spec.Steps[i], experiments)
 		waits, wrong := faultspec.TurnOf(&w.Spec.Steps[i], lengths)
@@ -82,6 +86,7 @@ func explainStep(step *v1alpha1.WorkflowStep, experiments map[string]Explanation
 		err := s.explainSettled(step.Settled)
 		return s, err
 	}
+
 	s.addf("Parallel: these steps start together, and all must finish")
 	for i := range step.Parallel {
 		part, err := explainStep(step.Parallel[i].Step(), experiments)
@@ -104,12 +109,14 @@ func (s *Explanation) explainRun(step *v1alpha1.WorkflowStep, experiments map[st
 		s.Parts = append(s.Parts, x)
 		s.AtMost.Duration = max(s.AtMost.Duration, x.AtMost.Duration)
 	}
+
 	s.AtMost.Duration += faultspec.VerdictWithin
 	s.addf("Runs: %s; waits for each to finish and get a verdict", strings.Join(step.Run, " and "))
 	if step.Timeout == nil {
 		s.addf("Timeout: none; the step can exceed its max duration if a target's agent is unreachable, but faults do not last longer")
 		return nil
 	}
+
 	limit, err := step.Timeout.Parse()
 	s.AtMost.Duration = min(s.AtMost.Duration, limit+faultspec.VerdictWithin)
 	s.addf("Timeout: %v; unfinished experiments are then aborted and the step fails", limit)
@@ -122,11 +129,13 @@ func (s *Explanation) explainSettled(w *v1alpha1.Settled) error {
 	if err != nil {
 		return err
 	}
+
 	limit, err := w.Timeout.Or(faultspec.SettledWithin)
 	near := ""
 	if w.MaxReplicationDelay != nil {
 		near = fmt.Sprintf(", with replication lag of at most %s", *w.MaxReplicationDelay)
 	}
+
 	s.AtMost.Duration = limit + length
 	s.addf("Waits for: all databases of policy %s to be healthy for %v%s", w.Policy, length, near)
 	s.addf("Timeout: fails if they are not healthy within %v", limit)

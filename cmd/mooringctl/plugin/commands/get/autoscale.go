@@ -27,6 +27,7 @@ func printAutoscale(c *plugin.Client, all []*instance) error {
 	if len(all) == 0 {
 		return nil
 	}
+
 	fmt.Fprintln(c.Out)
 	t := screen.Table(c.Out, "NAMESPACE", "POD", "RESOURCE", "CURRENT", "WANTED", "REASON", "EVIDENCE", "OBSTACLE")
 	var warnings []string
@@ -44,11 +45,13 @@ func printAutoscale(c *plugin.Client, all []*instance) error {
 		if at := in.Autoscale.VolumeFullAt; at != nil {
 			forecast = "; full at " + at.UTC().Format(time.RFC3339)
 		}
+
 		row("cpu", in.Autoscale.CPU, screen.Quantity, "")
 		row("memory", in.Autoscale.Memory, screen.MemoryQuantity, "")
 		row("volume", in.Autoscale.Volume, screen.MemoryQuantity, forecast)
 		row("log-volume", in.Autoscale.LogVolume, screen.MemoryQuantity, "")
 	}
+
 	for _, w := range warnings {
 		screen.Row(t, w)
 	}

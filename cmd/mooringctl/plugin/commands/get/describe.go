@@ -49,6 +49,7 @@ func NewDescribeCommand(c *plugin.Client) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			s, err := c.Open()
 			if err != nil {
 				return err
@@ -56,6 +57,7 @@ func NewDescribeCommand(c *plugin.Client) *cobra.Command {
 			if n.List == nil {
 				return describeInstances(cmd.Context(), c, s, names)
 			}
+
 			all, err := resources.GetAll(cmd.Context(), c, s, n, names)
 			if len(all) == 0 {
 				return err
@@ -63,6 +65,7 @@ func NewDescribeCommand(c *plugin.Client) *cobra.Command {
 			if c.Document != nil {
 				return errors.Join(resources.Print(c, s, n, all, len(names) == 1), err)
 			}
+
 			for i, o := range all {
 				if i > 0 {
 					fmt.Fprintln(c.Out)
@@ -84,19 +87,23 @@ func describe(ctx context.Context, c *plugin.Client, s *plugin.Session, n resour
 	if t, ok := o.(*v1alpha1.ChaosTemplate); ok {
 		return templates.Print(c, t)
 	}
+
 	m, err := plugin.WithoutStatus(o)
 	if err != nil {
 		return err
 	}
+
 	spec, err := yaml.Marshal(m.Object["spec"])
 	if err != nil {
 		return fmt.Errorf("print: %w", err)
 	}
+
 	fmt.Fprintf(c.Out, "\nSpec:\n  %s\n\nStatus:\n", strings.ReplaceAll(strings.TrimSpace(string(spec)), "\n", "\n  "))
 	r := progress.NewReporter(c.Out, nil)
 	if i := slices.Index(n.Columns, "MESSAGE"); i >= 0 {
 		r.ReferTo(fmt.Sprint(n.Row(c, o)[i]), seeMessage)
 	}
+
 	progress.PrintStatus(c, r, o)
 	return printEvents(ctx, c, s, r, o)
 }
@@ -113,9 +120,11 @@ func printEvents(ctx context.Context, c *plugin.Client, s *plugin.Session, r *pr
 		fmt.Fprintf(c.ErrOut, "cannot show events: %v\n", c.ReadError("list events", string(in), err))
 		return nil
 	}
+
 	if len(list.Items) == 0 {
 		return nil
 	}
+
 	at := func(e corev1.Event) time.Time {
 		if e.LastTimestamp.IsZero() {
 			return e.EventTime.Time
@@ -131,6 +140,7 @@ func printEvents(ctx context.Context, c *plugin.Client, s *plugin.Session, r *pr
 		}
 		screen.Row(t, screen.Age(c.Now(), at(e)), e.Type, e.Reason, e.Message)
 	}
+
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)
 	}

@@ -79,6 +79,7 @@ func describeInstance(c *plugin.Client, in *instance) {
 	if in.Database != "" {
 		line("database", "%s, shard %s", in.Database, cmp.Or(in.Shard, "unknown"))
 	}
+
 	line("cluster", "%s, role %s", dash(in.Cluster), cmp.Or(in.Role, "unknown"))
 	line("ready", "%s", strings.TrimSuffix(in.state()+", "+in.Message, ", "))
 	line("health", "%s%s", cmp.Or(in.Health, "unknown"), screen.Prefixed(": ", in.Finding))
@@ -87,14 +88,17 @@ func describeInstance(c *plugin.Client, in *instance) {
 	for _, x := range in.Operations {
 		line("operation", "%s (%s): %s%s", x.Does, x.Object, strings.ToLower(x.State), screen.EndsSuffix(c.Now(), x.Until))
 	}
+
 	m := in.Agent
 	if m == nil {
 		return
 	}
+
 	place := fmt.Sprintf("CPUs %s, memory of NUMA nodes %s", dash(m.CPUs), dash(m.MemoryNodes))
 	if m.Local != nil {
 		place += fmt.Sprintf(" (%.0f%% of memory is local)", 100**m.Local)
 	}
+
 	line("kernel", "%s", place)
 	line("", "CPU limit %s, memory limit %s, in use %s", screen.Cores(m.CPULimit), screen.Bytes(m.MemoryLimit), screen.Bytes(m.MemoryInUse))
 	for _, x := range m.Faults {
@@ -110,6 +114,7 @@ func readAgentMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, 
 	if err != nil {
 		return nil, err
 	}
+
 	f, err := system.ReadMetrics(ctx, c, s, agent, "mooring_snapshot_", "mooring_fault_", "mooring_instance_info",
 		"mooring_instance_cpu", "mooring_instance_memory_", "mooring_instance_numa_local_")
 	if err != nil {
@@ -121,17 +126,24 @@ func readAgentMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, 
 	if len(seriesOf(f, "mooring_instance_info", in)) == 0 {
 		return nil, plugin.Failf("agent %s has not discovered this instance", agent.Name)
 	}
+
 	m := &agentMetrics{
-		CPULimit: gauge(f, "mooring_instance_cpu_limit_cores", in), MemoryLimit: gauge(f, "mooring_instance_memory_limit_bytes", in),
-		MemoryInUse: gauge(f, "mooring_instance_memory_in_use_bytes", in), Local: gauge(f, "mooring_instance_numa_local_ratio", in), Faults: []activeFault{},
+		CPULimit:    gauge(f, "mooring_instance_cpu_limit_cores", in),
+		MemoryLimit: gauge(f, "mooring_instance_memory_limit_bytes", in),
+		MemoryInUse: gauge(f, "mooring_instance_memory_in_use_bytes", in),
+		Local:       gauge(f, "mooring_instance_numa_local_ratio", in),
+		Faults:      []activeFault{},
 	}
 	for _, x := range seriesOf(f, "mooring_instance_cpuset_info", in) {
-		m.CPUs, m.MemoryNodes = system.Label(x, "cpus"), system.Label(x, "mems")
+		m.CPUs = system.Label(x, "cpus")
+		m.MemoryNodes = system.Label(x, "mems")
 	}
+
 	until := map[string]float64{}
 	for _, x := range seriesOf(f, "mooring_fault_deadline_timestamp_seconds", in) {
 		until[system.Label(x, "kind")] = x.GetGauge().GetValue()
 	}
+
 	for _, x := range seriesOf(f, "mooring_fault_active", in) {
 		if kind := system.Label(x, "kind"); x.GetGauge().GetValue() > 0 {
 			m.Faults = append(m.Faults, activeFault{Kind: kind, Until: until[kind]})
@@ -144,7 +156,8 @@ func readAgentMetrics(ctx context.Context, c *plugin.Client, s *plugin.Session, 
 func seriesOf(f system.Metrics, family string, in *instance) []*dto.Metric {
 	var some []*dto.Metric
 	for _, m := range f[family].GetMetric() {
-		if system.Label(m, "namespace") == in.Namespace && system.Label(m, "pod") == in.Pod && (in.Container == "" || system.Label(m, "container") == in.Container) {
+		if system.Label(m, "namespace") == in.Namespace && system.Label(m, "pod") == in.Pod &&
+			(in.Container == "" || system.Label(m, "container") == in.Container) {
 			some = append(some, m)
 		}
 	}

@@ -39,6 +39,7 @@ func run(ctx context.Context, c *plugin.Client, args []string, selector string) 
 	if err != nil {
 		return err
 	}
+
 	with, err := labels.Parse(selector)
 	switch {
 	case err != nil:
@@ -46,6 +47,7 @@ func run(ctx context.Context, c *plugin.Client, args []string, selector string) 
 	case selector != "" && len(names) > 0:
 		return errors.New("names cannot be combined with --selector")
 	}
+
 	s, err := c.Open()
 	if err != nil {
 		return err
@@ -53,6 +55,7 @@ func run(ctx context.Context, c *plugin.Client, args []string, selector string) 
 	if n.List == nil {
 		return getInstances(ctx, c, s, names, with)
 	}
+
 	var all []client.Object
 	if len(names) > 0 {
 		all, err = resources.GetAll(ctx, c, s, n, names)

@@ -41,6 +41,7 @@ func TestTypesHaveTheNamesOfTheAPI(t *testing.T) {
 			taken[name] = true
 		}
 	}
+
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
@@ -105,17 +106,19 @@ func TestGetShowsLostSizes(t *testing.T) {
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, append(plugintest.BusyCluster(), grow)...)
 	out, _, err := c.Run(t.Context(), "get", "instances")
 	require.NoError(t, err)
-	require.Regexp(t, `orders-0 .*reverted to its pod template's size, memory 1Gi; instanceresize.mooring.dev/past requested memory 2Gi`, out)
+	require.Regexp(t,
+		`orders-0 .*reverted to its pod template's size, memory 1Gi; instanceresize.mooring.dev/past requested memory 2Gi`, out)
 	require.Contains(t, out, "; to make it permanent, run: kubectl patch statefulset orders")
 }
 
 func TestSizesAreOmittedWithoutPodAccess(t *testing.T) {
-	c := plugintest.NewCluster(t, interceptor.Funcs{List: func(ctx context.Context, w client.WithWatch, l client.ObjectList, o ...client.ListOption) error {
-		if _, pods := l.(*corev1.PodList); pods {
-			return plugintest.Forbidden("", "pods", "list")
-		}
-		return w.List(ctx, l, o...)
-	}}, plugintest.BusyCluster()...)
+	c := plugintest.NewCluster(t,
+		interceptor.Funcs{List: func(ctx context.Context, w client.WithWatch, l client.ObjectList, o ...client.ListOption) error {
+			if _, pods := l.(*corev1.PodList); pods {
+				return plugintest.Forbidden("", "pods", "list")
+			}
+			return w.List(ctx, l, o...)
+		}}, plugintest.BusyCluster()...)
 	out, errs, err := c.Run(t.Context(), "get", "instances", "-o", "wide")
 	require.NoError(t, err)
 	require.Contains(t, out, "orders-1")
@@ -163,7 +166,9 @@ func TestDescribeShowsAllThatIsKnown(t *testing.T) {
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, append(plugintest.BusyCluster(), plugintest.SystemObjects()...)...)
 	out, _, err := c.Run(t.Context(), "describe", "experiment", "slow")
 	require.NoError(t, err)
-	for _, says := range []string{"net-delay delay=300ms", "  duration: 1s\n", "orders-1 on n2 active\n", "phase Active\n", "Slow", "the agent took long"} {
+	for _, says := range []string{
+		"net-delay delay=300ms", "  duration: 1s\n", "orders-1 on n2 active\n", "phase Active\n", "Slow", "the agent took long",
+	} {
 		require.Contains(t, out, says)
 	}
 	require.NotContains(t, out, "of another object")
@@ -184,7 +189,8 @@ mooring_fault_active{namespace="shop",pod="orders-0",container="pg",kind="io-err
 `
 	out, _, err = c.Run(t.Context(), "describe", "instance", "orders-0")
 	require.NoError(t, err)
-	for _, says := range []string{"role primary", "node n1, NUMA node 1", "CPU 2, memory -", "resize to CPU 2 (instanceresize.mooring.dev/grow): resizing",
+	for _, says := range []string{"role primary", "node n1, NUMA node 1", "CPU 2, memory -",
+		"resize to CPU 2 (instanceresize.mooring.dev/grow): resizing",
 		"CPUs 0-3, memory of NUMA nodes 1 (98% of memory is local)", "in use 3Gi", "freeze is active"} {
 		require.Contains(t, out, says)
 	}
@@ -210,11 +216,13 @@ func TestEveryTypeCanBeListedAndDescribed(t *testing.T) {
 		if n.List == nil {
 			continue
 		}
+
 		o := n.Object.DeepCopyObject().(client.Object)
 		o.SetName("x")
 		if !n.ClusterScoped {
 			o.SetNamespace("shop")
 		}
+
 		c := plugintest.NewCluster(t, interceptor.Funcs{}, o)
 		for _, args := range []string{"get " + n.Names[0], "get " + n.Title() + " x -o wide", "describe " + n.Title() + " x"} {
 			out, _, err := c.Run(t.Context(), strings.Fields(args)...)

@@ -82,6 +82,7 @@ func getInstances(ctx context.Context, c *plugin.Client, s *plugin.Session, name
 	if err != nil {
 		return err
 	}
+
 	declared := len(all)
 	all = withUndeclared(ctx, c, s, all, policies, selector, names)
 	if len(names) > 0 {
@@ -93,6 +94,7 @@ func getInstances(ctx context.Context, c *plugin.Client, s *plugin.Session, name
 	if len(all) == 0 && err != nil {
 		return err
 	}
+
 	return errors.Join(c.Print(InstanceList{Items: all}, func() error {
 		if err := printInstances(c, all); err != nil || len(names) > 0 || !selector.Empty() {
 			return err
@@ -125,6 +127,7 @@ func selectByName(c *plugin.Client, s *plugin.Session, all []*instance, names []
 	if c.AllNamespaces {
 		return nil, plugin.Invalidf("a name cannot be combined with -A: specify the namespace with -n")
 	}
+
 	var some []*instance
 	var errs []error
 	for _, name := range names {
@@ -140,7 +143,9 @@ func selectByName(c *plugin.Client, s *plugin.Session, all []*instance, names []
 
 // listInstances returns the policies in the selected namespaces, and their instances whose pods match the
 // selector. If sizes is true, it also reads the limits from the pods.
-func listInstances(ctx context.Context, c *plugin.Client, s *plugin.Session, selector labels.Selector, sizes bool) ([]*instance, []*v1alpha1.DatabasePolicy, error) {
+func listInstances(
+	ctx context.Context, c *plugin.Client, s *plugin.Session, selector labels.Selector, sizes bool,
+) ([]*instance, []*v1alpha1.DatabasePolicy, error) {
 	policies, err := resources.Policies(ctx, c, s)
 	if err != nil {
 		return nil, nil, err
@@ -165,7 +170,13 @@ func listInstances(ctx context.Context, c *plugin.Client, s *plugin.Session, sel
 			if !listed && !selector.Empty() {
 				continue
 			}
-			in := &instance{Namespace: p.Namespace, Policy: p.Name, Engine: p.Spec.Engine, InstanceStatus: status, Operations: doing[p.Namespace+"/"+status.Pod]}
+			in := &instance{
+				Namespace:      p.Namespace,
+				Policy:         p.Name,
+				Engine:         p.Spec.Engine,
+				InstanceStatus: status,
+				Operations:     doing[p.Namespace+"/"+status.Pod],
+			}
 			if in.Operations == nil {
 				in.Operations = []operation{}
 			}
@@ -179,18 +190,23 @@ func listInstances(ctx context.Context, c *plugin.Client, s *plugin.Session, sel
 }
 
 // podsOf returns the pods of a policy that match the selector, keyed by name.
-func podsOf(ctx context.Context, c *plugin.Client, s *plugin.Session, p *v1alpha1.DatabasePolicy, selector labels.Selector) (map[string]*corev1.Pod, error) {
+func podsOf(
+	ctx context.Context, c *plugin.Client, s *plugin.Session, p *v1alpha1.DatabasePolicy, selector labels.Selector,
+) (map[string]*corev1.Pod, error) {
 	theirs, err := metav1.LabelSelectorAsSelector(&p.Spec.Selector)
 	if err != nil {
 		return nil, plugin.Failf("policy %s/%s: %w", p.Namespace, p.Name, err)
 	}
+
 	more, _ := selector.Requirements()
 	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
 	var list corev1.PodList
-	if err := s.List(ctx, &list, client.InNamespace(p.Namespace), client.MatchingLabelsSelector{Selector: theirs.Add(more...)}); err != nil {
+	if err := s.List(ctx, &list, client.InNamespace(p.Namespace),
+		client.MatchingLabelsSelector{Selector: theirs.Add(more...)}); err != nil {
 		return nil, c.ReadError("list pods", p.Namespace, err)
 	}
+
 	pods := map[string]*corev1.Pod{}
 	for i := range list.Items {
 		pods[list.Items[i].Name] = &list.Items[i]
@@ -203,12 +219,14 @@ func limitsOf(pod *corev1.Pod, container string) (cpu, memory *resource.Quantity
 	if pod == nil {
 		return nil, nil
 	}
+
 	var limits corev1.ResourceList
 	for _, x := range pod.Spec.Containers {
 		if x.Name == container {
 			limits = x.Resources.Limits
 		}
 	}
+
 	for _, x := range pod.Status.ContainerStatuses {
 		if x.Name == container && x.Resources != nil {
 			limits = x.Resources.Limits
@@ -226,12 +244,14 @@ func limitsOf(pod *corev1.Pod, container string) (cpu, memory *resource.Quantity
 // operations returns the operations in progress, and a message for each pod that lost the size set by a
 // resize. Both maps are keyed by namespace/pod. A read error causes only a warning.
 func operations(ctx context.Context, c *plugin.Client, s *plugin.Session) (doing map[string][]operation, lost map[string]string) {
-	doing, lost = map[string][]operation{}, map[string]string{}
+	doing = map[string][]operation{}
+	lost = map[string]string{}
 	for _, n := range []resources.Type{resources.Known("experiments"), resources.Known("resizes")} {
 		all, err := resources.List(ctx, c, s, n)
 		if err != nil {
 			fmt.Fprintf(c.ErrOut, "cannot show %s in progress: %v\n", n.Names[0], err)
 		}
+
 		for _, o := range all {
 			if r, ok := o.(*v1alpha1.InstanceResize); ok {
 				addRevertedSizes(r, lost)
@@ -256,7 +276,8 @@ func addRevertedSizes(r *v1alpha1.InstanceResize, lost map[string]string) {
 			if lost[r.Namespace+"/"+t.Pod] != "" { // CPU and memory can come from different resizes
 				lost[r.Namespace+"/"+t.Pod] += "; "
 			}
-			lost[r.Namespace+"/"+t.Pod] += fmt.Sprintf("reverted to its pod template's size,%s; %s requested%s", sizeText(t.TemplateSize), plugin.NamesOf(r)[0], sizeText(&r.Spec.Resources))
+			lost[r.Namespace+"/"+t.Pod] += fmt.Sprintf("reverted to its pod template's size,%s; %s requested%s", sizeText(t.TemplateSize),
+				plugin.NamesOf(r)[0], sizeText(&r.Spec.Resources))
 			if t.OwnerPatch != "" {
 				lost[r.Namespace+"/"+t.Pod] += "; to make it permanent, run: " + t.OwnerPatch
 			}
@@ -301,29 +322,38 @@ func operationsOf(o client.Object) map[string]operation {
 }
 
 func printInstances(c *plugin.Client, all []*instance) error {
-	head := []string{"NAMESPACE", "POD", "NODE", "ROLE", "CLUSTER", "ENGINE", "NUMA", "READY", "IN PROGRESS", "MESSAGE", "CPU", "MEMORY", "POLICY"}
+	head := []string{
+		"NAMESPACE", "POD", "NODE", "ROLE", "CLUSTER", "ENGINE", "NUMA", "READY", "IN PROGRESS", "MESSAGE", "CPU", "MEMORY", "POLICY",
+	}
 	if c.Format != "wide" {
 		head = head[:len(head)-3]
 	}
+
 	// The column is omitted until an instance has a verdict.
 	healthAt := slices.Index(head, "READY") + 1
 	hasHealth := slices.ContainsFunc(all, func(in *instance) bool { return in.Health != "" })
 	if hasHealth {
 		head = slices.Insert(head, healthAt, "HEALTH")
 	}
+
 	t := screen.Table(c.Out, head...)
 	for _, in := range all {
 		var doing []string
 		for _, x := range in.Operations {
 			doing = append(doing, x.Does)
 		}
+
 		message := strings.Trim(in.Finding+"; "+in.Message, "; ")
-		cells := []any{in.Namespace, in.Pod, in.Node, in.Role, in.Cluster, in.Engine, in.numa(), in.state(), strings.Join(doing, ", "), message, screen.Quantity(in.CPU), screen.MemoryQuantity(in.Memory), in.Policy}
+		cells := []any{
+			in.Namespace, in.Pod, in.Node, in.Role, in.Cluster, in.Engine, in.numa(), in.state(), strings.Join(doing, ", "), message,
+			screen.Quantity(in.CPU), screen.MemoryQuantity(in.Memory), in.Policy,
+		}
 		if hasHealth {
 			cells = slices.Insert(cells, healthAt, any(in.Health))
 		}
 		screen.Row(t, cells[:len(head)]...)
 	}
+
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)
 	}
@@ -359,7 +389,8 @@ func warnUnlisted(c *plugin.Client, policies []*v1alpha1.DatabasePolicy) {
 	for _, p := range policies {
 		switch more := int(p.Status.Matched) - len(p.Status.Instances); {
 		case p.Status.ObservedGeneration == 0:
-			fmt.Fprintf(c.ErrOut, "policy %s/%s has not been processed yet; run `%s status` to check the controller\n", p.Namespace, p.Name, c.Name)
+			fmt.Fprintf(c.ErrOut, "policy %s/%s has not been processed yet; run `%s status` to check the controller\n", p.Namespace,
+				p.Name, c.Name)
 		case p.Status.Matched == 0:
 			fmt.Fprintf(c.ErrOut, "policy %s/%s matches no pod\n", p.Namespace, p.Name)
 		case more > 0:

@@ -78,7 +78,8 @@ func TestInstancesOnAThousandNodes(t *testing.T) {
 	var agents, pods []corev1.Pod
 	for i := range 1000 {
 		node := "n" + strconv.Itoa(i)
-		agents, pods = append(agents, *plugintest.AgentPod(node, true)), append(pods, *plugintest.RunningPod("shop", "db-"+node, node, nil))
+		agents = append(agents, *plugintest.AgentPod(node, true))
+		pods = append(pods, *plugintest.RunningPod("shop", "db-"+node, node, nil))
 	}
 	list := func(ctx context.Context, w client.WithWatch, l client.ObjectList, opts ...client.ListOption) error {
 		page, ok := l.(*corev1.PodList)
@@ -90,13 +91,15 @@ func TestInstancesOnAThousandNodes(t *testing.T) {
 		case o.Namespace == "mooring-system":
 			page.Items = agents
 		case o.Continue == "":
-			page.Items, page.Continue = pods[:o.Limit], "next"
+			page.Items = pods[:o.Limit]
+			page.Continue = "next"
 		default:
 			page.Items = pods[o.Limit:]
 		}
 		return nil
 	}
-	c, readers := plugintest.NewCluster(t, interceptor.Funcs{List: list}), &countingAgents{}
+	c := plugintest.NewCluster(t, interceptor.Funcs{List: list})
+	readers := &countingAgents{}
 	c.Pods = readers
 	out, _, err := c.Run(t.Context(), "instances", "-A", "-o", "name", "--request-timeout", "10m")
 	require.NoError(t, err)

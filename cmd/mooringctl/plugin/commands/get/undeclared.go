@@ -25,10 +25,12 @@ func undeclared(
 		fmt.Fprintf(c.ErrOut, "cannot show databases without a policy: %v\n", err)
 		return nil
 	}
+
 	byNamespace := map[string][]*v1alpha1.DatabasePolicy{}
 	for _, p := range policies {
 		byNamespace[p.Namespace] = append(byNamespace[p.Namespace], p)
 	}
+
 	pods = slices.DeleteFunc(pods, func(pod adopt.Pod) bool {
 		return pod.Status.Phase != corev1.PodRunning || len(adopt.PoliciesOf(pod.Pod, byNamespace[pod.Namespace])) > 0
 	})
@@ -36,10 +38,13 @@ func undeclared(
 	var all []*instance
 	for _, pod := range pods {
 		op, _ := operators.ByLabels(pod.Labels)
-		servers, message := pod.Servers, "no policy"
+		servers := pod.Servers
+		message := "no policy"
 		if engine := pod.Engine(); !pod.Scanned && engine != "" {
-			servers, message = []adopt.Server{{Engine: engine}}, "no policy; recognized by its labels, not confirmed by an agent"
+			servers = []adopt.Server{{Engine: engine}}
+			message = "no policy; recognized by its labels, not confirmed by an agent"
 		}
+
 		for _, server := range servers {
 			in := &instance{Namespace: pod.Namespace, Engine: v1alpha1.Engine(server.Engine), Operations: []operation{}}
 			in.InstanceStatus = v1alpha1.InstanceStatus{
@@ -55,7 +60,8 @@ func undeclared(
 
 // withUndeclared adds the instances without a policy, unless the user named only pods that have one.
 func withUndeclared(
-	ctx context.Context, c *plugin.Client, s *plugin.Session, all []*instance, policies []*v1alpha1.DatabasePolicy, selector labels.Selector, names []string,
+	ctx context.Context, c *plugin.Client, s *plugin.Session, all []*instance, policies []*v1alpha1.DatabasePolicy,
+	selector labels.Selector, names []string,
 ) []*instance {
 	missing := func(name string) bool {
 		return !slices.ContainsFunc(all, func(in *instance) bool { return in.Pod == name })

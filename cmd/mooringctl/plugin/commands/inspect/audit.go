@@ -28,7 +28,8 @@ func printAudit(t io.Writer, x query.InspectedCluster, wide bool) {
 			continue
 		}
 		if cut := len(check.Items) - briefItems; cut > 0 && !wide {
-			check.Items, check.Omitted = check.Items[:briefItems], check.Omitted+cut
+			check.Items = check.Items[:briefItems]
+			check.Omitted = check.Omitted + cut
 		}
 
 		lines := itemLines(check.Items)

@@ -62,10 +62,12 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&o.policy, "policy", "", "only the clusters of this DatabasePolicy, or with --audit of this database")
-	cmd.Flags().IntVar(&o.minimum, "fail-below", 0, "exit with status 1 if a cluster has less than this `SCORE`, if none is found, or if a database has no policy")
+	cmd.Flags().IntVar(&o.minimum, "fail-below", 0,
+		"exit with status 1 if a cluster has less than this `SCORE`, if none is found, or if a database has no policy")
 	cmd.Flags().BoolVar(&o.audit, "audit", false, "also check settings, accounts, schemas, workload, backups and placement")
 	cmd.Flags().BoolVar(&o.cached, "cached", false, "with --audit, use the latest results instead of reading the servers")
-	cmd.Flags().DurationVar(&o.since, "since", 0, "with --audit, list the changes of this period instead of those since the last inspection")
+	cmd.Flags().DurationVar(&o.since, "since", 0,
+		"with --audit, list the changes of this period instead of those since the last inspection")
 	return cmd
 }
 
@@ -125,10 +127,12 @@ func printInspection(c *plugin.Client, result *query.Inspection, audit bool) err
 		fmt.Fprintln(c.ErrOut, "no DatabasePolicy found: choose a namespace with -n, or all with -A")
 		return nil
 	}
+
 	titles := []string{"CLUSTER", "SCORE"}
 	if audit {
 		titles = append(titles, "AUDIT")
 	}
+
 	t := screen.Table(c.Out, append(titles, "FAILED", "NOT CHECKED")...)
 	for _, x := range result.Clusters {
 		cells := []any{x.Title(), x.Score}

@@ -73,7 +73,8 @@ func TestAudit(t *testing.T) {
 	c := plugintest.NewCluster(t, interceptor.Funcs{
 		Create: func(_ context.Context, _ client.WithWatch, o client.Object, _ ...client.CreateOption) (err error) {
 			q := o.(*v1alpha1.DiagnosticQuery)
-			specs, reply.Running = append(specs, q.Spec), q.Spec.Refresh
+			specs = append(specs, q.Spec)
+			reply.Running = q.Spec.Refresh
 			q.Status.Reply, err = query.Seal(q.Spec.PublicKey, reply)
 			return err
 		},

@@ -34,8 +34,9 @@ func omissions(i *query.Inspection, minimum int) (all []string) {
 		all = append(all, fmt.Sprintf("the result lacks the nodes %q: run `kubectl mooring status` to check their agents", i.MissingNodes))
 	}
 	if minimum > 0 && len(i.Undeclared) > 0 {
-		all = append(all, fmt.Sprintf("%s without a policy, such as %q, can have a lower score: run `kubectl mooring adopt`, or use --policy",
-			units.Counted(len(i.Undeclared), "database pod"), i.Undeclared[0]))
+		all = append(all,
+			fmt.Sprintf("%s without a policy, such as %q, can have a lower score: run `kubectl mooring adopt`, or use --policy",
+				units.Counted(len(i.Undeclared), "database pod"), i.Undeclared[0]))
 	}
 
 	for _, x := range i.Clusters {

@@ -55,7 +55,8 @@ func NewCommand(c *plugin.Client, version string) *cobra.Command {
 			"  " + c.Name + " install --registry registry.example.com/mooring --cert-manager --dry-run -o yaml",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			f.request.Namespace, f.request.Options = c.SystemNamespace, specifiedOptions(cmd.Flags())
+			f.request.Namespace = c.SystemNamespace
+			f.request.Options = specifiedOptions(cmd.Flags())
 			return installFailure(run(cmd.Context(), c, f))
 		},
 	}
@@ -97,6 +98,7 @@ func run(ctx context.Context, c *plugin.Client, f options) error {
 	if err := checkTimeout(f.timeout); err != nil {
 		return err
 	}
+
 	switch r := f.request; {
 	case f.diff && (f.dryRun || f.certificatesOnly || c.Document != nil):
 		return plugin.Invalidf("--diff cannot be combined with --dry-run, --certificates-only or -o")
@@ -107,10 +109,12 @@ func run(ctx context.Context, c *plugin.Client, f options) error {
 	case c.Document != nil:
 		return plugin.Invalidf("-o %s requires --dry-run", c.Format)
 	}
+
 	s, cluster, err := openInstaller(ctx, c)
 	if err != nil {
 		return err
 	}
+
 	f.request.Namespace = c.SystemNamespace
 	if f.diff {
 		return cluster.Diff(ctx, f.request)
@@ -118,6 +122,7 @@ func run(ctx context.Context, c *plugin.Client, f options) error {
 	if f.certificatesOnly {
 		return cluster.InstallCertificates(ctx, f.request)
 	}
+
 	tag, err := cluster.Install(ctx, f.request)
 	if err != nil {
 		return err
@@ -129,9 +134,11 @@ func run(ctx context.Context, c *plugin.Client, f options) error {
 	if err := cluster.WaitReady(ctx, c.SystemNamespace, f.timeout); err != nil {
 		return err
 	}
+
 	if err := printNodeCapabilities(ctx, c, s); err != nil {
 		return err
 	}
+
 	fmt.Fprintf(c.Out, "Mooring %s is ready in namespace %s.\n", tag, c.SystemNamespace)
 	return nil
 }
@@ -194,10 +201,12 @@ func printManifests(c *plugin.Client, r install.Request) error {
 		}
 		return nil
 	}
+
 	var objects []client.Object
 	for _, o := range rendered {
 		objects = append(objects, o)
 	}
+
 	return c.Print(plugin.ListOf(objects), func() error {
 		for _, o := range rendered {
 			fmt.Fprintf(c.Out, "%s/%s (dry run)\n", o.GetKind(), o.GetName())

@@ -55,7 +55,8 @@ func TestInstallPrintsWhatEachNodeCannotDo(t *testing.T) {
 			"mooring_capability_info{name=\"audit\",detail=\"start the agent with --records\"} 1\n"
 		doctor = " (details: kubectl mooring doctor n1)"
 	)
-	api := plugintest.NewCluster(t, interceptor.Funcs{}, plugintest.AgentPod("n1", true), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n2"}})
+	api := plugintest.NewCluster(t, interceptor.Funcs{}, plugintest.AgentPod("n1", true),
+		&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n2"}})
 	for metrics, want := range map[string]string{
 		available:                 "all capabilities available",
 		available + off:           "all capabilities available, except those switched off: audit",
@@ -65,7 +66,8 @@ func TestInstallPrintsWhatEachNodeCannotDo(t *testing.T) {
 	} {
 		var out strings.Builder
 		c := &plugin.Client{Name: "kubectl mooring", Out: &out, SystemNamespace: "mooring-system", RequestTimeout: time.Hour}
-		require.NoError(t, install.PrintNodeCapabilities(t.Context(), c, &plugin.Session{WithWatch: api, Pods: plugintest.MetricsReader{Text: metrics}}))
+		require.NoError(t,
+			install.PrintNodeCapabilities(t.Context(), c, &plugin.Session{WithWatch: api, Pods: plugintest.MetricsReader{Text: metrics}}))
 		require.Equal(t, "n1: "+want+"\nn2: no agent runs on this node\n", out.String())
 	}
 }

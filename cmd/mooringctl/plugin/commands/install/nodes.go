@@ -22,6 +22,7 @@ func printNodeCapabilities(ctx context.Context, c *plugin.Client, s *plugin.Sess
 	if err != nil {
 		return err
 	}
+
 	nodes := slices.Sorted(maps.Keys(agents))
 	lines := make([]string, len(nodes))
 	var group errgroup.Group
@@ -32,9 +33,11 @@ func printNodeCapabilities(ctx context.Context, c *plugin.Client, s *plugin.Sess
 			return ctx.Err()
 		})
 	}
+
 	if err := group.Wait(); err != nil {
 		return c.APIError("read the capabilities of the nodes", err)
 	}
+
 	for i, node := range nodes {
 		fmt.Fprintf(c.Out, "%s: %s\n", node, screen.Clean(lines[i]))
 	}
@@ -49,14 +52,17 @@ func agentsByNode(ctx context.Context, c *plugin.Client, s *plugin.Session) (map
 	if err := s.List(ctx, &nodes); err != nil && !apierrors.IsForbidden(err) {
 		return nil, c.APIError("list nodes", err)
 	}
+
 	pods, err := system.Pods(ctx, c, s, system.AgentName)
 	if err != nil {
 		return nil, c.APIError("list pods of "+c.SystemNamespace, err)
 	}
+
 	agents := map[string]*corev1.Pod{}
 	for _, node := range nodes.Items {
 		agents[node.Name] = nil
 	}
+
 	for i, pod := range pods {
 		if pod.Spec.NodeName != "" && pod.DeletionTimestamp == nil {
 			agents[pod.Spec.NodeName] = &pods[i]
@@ -69,17 +75,20 @@ func nodeCapabilities(ctx context.Context, c *plugin.Client, s *plugin.Session, 
 	if agent == nil {
 		return "no agent runs on this node"
 	}
+
 	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
 	metrics, err := system.ReadMetrics(ctx, c, s, agent, "mooring_capability")
 	if err != nil {
 		return "unknown: " + screen.OneLine(err.Error())
 	}
+
 	checkup := screen.Checkup{Capabilities: metrics.Capabilities()}
 	doctor := fmt.Sprintf(" (details: %s doctor %s)", c.Name, agent.Spec.NodeName)
 	if len(checkup.Capabilities) == 0 {
 		return "unknown: the agent has not reported its capabilities yet" + doctor
 	}
+
 	missing, off := checkup.Gaps()
 	switch {
 	case missing == nil && off == nil:

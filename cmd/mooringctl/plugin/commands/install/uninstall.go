@@ -53,10 +53,12 @@ func uninstall(ctx context.Context, c *plugin.Client, r install.UninstallRequest
 	if c.Document != nil {
 		return plugin.Invalidf("uninstall prints no objects; omit -o %s", c.Format)
 	}
+
 	s, cluster, err := openInstaller(ctx, c)
 	if err != nil {
 		return err
 	}
+
 	r.Namespace = c.SystemNamespace
 	r.MeasureMemory = func(ctx context.Context) map[string]install.NodeMemory { return measureMemory(ctx, c, s) }
 	found, err := cluster.Uninstall(ctx, r)

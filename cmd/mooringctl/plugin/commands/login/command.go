@@ -74,13 +74,17 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 
 	fs := cmd.Flags()
 	fs.StringSliceVar(&o.features, "features", nil, "features to add: heartbeat, plans, audit or canary")
-	fs.StringSliceVar(&o.databases, "databases", nil, "only plan statements in these databases, or * for all (default: as before, at first all)")
-	fs.StringSliceVar(&o.trusted, "trust", nil, "PostgreSQL roles whose functions and types planning may run; they must be allowed to read all planned tables")
+	fs.StringSliceVar(&o.databases, "databases", nil,
+		"only plan statements in these databases, or * for all (default: as before, at first all)")
+	fs.StringSliceVar(&o.trusted, "trust", nil,
+		"PostgreSQL roles whose functions and types planning may run; they must be allowed to read all planned tables")
 	fs.StringVar(&o.caFile, "ca-file", "", "require TLS, and verify the servers' certificates with the CA in this PEM file")
-	fs.BoolVar(&o.rotate, "rotate", false, "change the passwords of the probe and the canary; the agents use the previous one until the script has run")
+	fs.BoolVar(&o.rotate, "rotate", false,
+		"change the passwords of the probe and the canary; the agents use the previous one until the script has run")
 	fs.BoolVar(&o.dryRun, "dry-run", false, "print the manifests instead of applying them; afterward, run login again for the script")
 	fs.BoolVar(&o.check, "check", false, "only show which features work; the exit status is 1 unless all enabled ones do")
-	fs.BoolVar(&o.remove, "remove", false, "delete the login's Secrets, Roles and policy fields, and print the script that drops its accounts")
+	fs.BoolVar(&o.remove, "remove", false,
+		"delete the login's Secrets, Roles and policy fields, and print the script that drops its accounts")
 	fs.StringVar(&o.formerEngine, "engine", "", "with --remove, the engine of a policy that no longer exists")
 	return cmd
 }

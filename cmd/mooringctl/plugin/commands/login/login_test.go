@@ -77,7 +77,8 @@ func TestEachEngineGetsOnlyTheNamedFeatures(t *testing.T) {
 	for _, engine := range []v1alpha1.Engine{"postgresql", "mysql", "percona", "mariadb", "tidb", "mongodb", "redis", "valkey"} {
 		c := newCluster(t, engine)
 		script, _ := c.login("")
-		require.NotRegexp(t, `choose.one\b[^,]|mooring\.(heartbeat|accounts|explain)|canary|\+acl|-- (check|feature|missing):`, script, engine)
+		require.NotRegexp(t, `choose.one\b[^,]|mooring\.(heartbeat|accounts|explain)|canary|\+acl|-- (check|feature|missing):`,
+			script, engine)
 		require.NotContains(t, script, "your password", engine)
 		masks := engine == "tidb" || engine == "mongodb"
 		require.Equal(t, masks, strings.Contains(script, c.secret("password")), engine)

@@ -111,7 +111,8 @@ func (s *setup) run(ctx context.Context) error {
 }
 
 func (s *setup) noScript() error {
-	return plugin.Failf("there is no script for %s, the engine of policy %q: see \"Active probes\" in docs/databases.md", s.engine(), s.policy.Name)
+	return plugin.Failf("there is no script for %s, the engine of policy %q: see \"Active probes\" in docs/databases.md", s.engine(),
+		s.policy.Name)
 }
 
 // editPolicy adds the probe and the named features.
@@ -318,7 +319,8 @@ func (o options) changesNothing() bool {
 func (s *setup) printInstructions(script login.Script) {
 	fmt.Fprintf(s.ErrOut, "Run the script with %s as an administrator, on %s.\n", script.Client(), s.whereToRun())
 	if s.probeSecret != nil && s.probeSecret.generatedPassword() == "" && !s.passwordWorks() {
-		fmt.Fprintf(s.ErrOut, "It creates no account, because Secret %q has a password of your own. To replace that, add --rotate.\n", s.probeSecret.Name)
+		fmt.Fprintf(s.ErrOut, "It creates no account, because Secret %q has a password of your own. To replace that, add --rotate.\n",
+			s.probeSecret.Name)
 	}
 
 	family := s.engine().Catalog()

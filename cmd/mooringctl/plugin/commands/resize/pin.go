@@ -78,7 +78,8 @@ func (f *pinOptions) run(ctx context.Context, c *plugin.Client, pod string) erro
 	if f.node != "" {
 		node, err := strconv.ParseUint(strings.TrimSpace(f.node), 10, 10)
 		if err != nil {
-			return plugin.Invalidf("invalid --node %q: use the number of a NUMA node, as `%s numa` shows it; `%[2]s unpin` removes a pin", f.node, c.Name)
+			return plugin.Invalidf("invalid --node %q: use the number of a NUMA node, as `%s numa` shows it; `%[2]s unpin` removes a pin",
+				f.node, c.Name)
 		}
 		f.pin.Node = new(int32(node))
 	}

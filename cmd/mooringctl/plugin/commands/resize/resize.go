@@ -57,7 +57,8 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 			func(s *v1alpha1.InstanceResizeSpec) { s.Abort = true }))
 	fs := cmd.Flags()
 	fs.StringVarP(&f.file, "file", "f", "", "file with an InstanceResize, or - for standard input")
-	fs.StringVar(&f.approval, "approval", "", "which instances wait for "+c.Name+" resize approve: none, primary or each (default: from the policy)")
+	fs.StringVar(&f.approval, "approval", "",
+		"which instances wait for "+c.Name+" resize approve: none, primary or each (default: from the policy)")
 	fs.StringVar(&f.name, "name", "", "name of the resize (default: generated)")
 	fs.StringVar(&f.policy, "policy", "", "DatabasePolicy whose instances are resized")
 	fs.StringVar(&f.role, "role", "", "only instances with this role: primary or replica")
@@ -65,14 +66,18 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 	fs.StringSliceVar(&f.pods, "pods", nil, "only these pods")
 	fs.StringVar(&f.cpu, "cpu", "", "CPU limit in cores, such as 2 or 1500m")
 	fs.StringVar(&f.memory, "memory", "", "memory limit, such as 4Gi or 512Mi")
-	fs.BoolVar(&f.cache, "cache", false, "resize the database cache in proportion to the memory limit; except for TiKV, this requires a login (the policy's spec.probe)")
-	fs.BoolVar(&f.aboveRed, "above-red", false, "allow the resize even if it takes a node above its NodePool's red threshold, unless the NodePool forbids that")
-	fs.BoolVar(&f.ignoreOperator, "ignore-operator", false, "resize even if the pods' operator is known to delete resized pods; only for an operator that is configured not to")
+	fs.BoolVar(&f.cache, "cache", false,
+		"resize the database cache in proportion to the memory limit; except for TiKV, this requires a login (the policy's spec.probe)")
+	fs.BoolVar(&f.aboveRed, "above-red", false,
+		"allow the resize even if it takes a node above its NodePool's red threshold, unless the NodePool forbids that")
+	fs.BoolVar(&f.ignoreOperator, "ignore-operator", false,
+		"resize even if the pods' operator is known to delete resized pods; only for an operator that is configured not to")
 	fs.Var(&f.acceptRisks, "accept-risk", "decrease despite these risks: maintenance (a rollout, drain or backup) or\n"+
 		"unknown-cache (the server's full cache is not known to fit)")
 	fs.BoolVar(&f.ignoreWindows, "ignore-windows", false, "resize outside the policy's change windows, in an emergency")
 	fs.DurationVar(&f.soak, "soak", 0, "how long to monitor each instance at its new size before resizing the next; requires --guard")
-	fs.StringArrayVar(&f.guards, "guard", nil, "threshold that rolls back all instances during --soak, such as max-p99=300%, min-rate=50% or max-memory-stall=10%; can be repeated")
+	fs.StringArrayVar(&f.guards, "guard", nil,
+		"threshold that rolls back all instances during --soak, such as max-p99=300%, min-rate=50% or max-memory-stall=10%; can be repeated")
 	fs.DurationVar(&f.instanceTimeout, "instance-timeout", defaultInstanceTimeout, "time limit for each instance before it is rolled back")
 	fs.BoolVar(&f.dry, "dry-run", false, "check and plan the resize without applying it, then delete it")
 	fs.BoolVarP(&f.watch, "watch", "w", false, "print progress until the resize finishes")
@@ -85,6 +90,7 @@ func run(ctx context.Context, c *plugin.Client, fs *pflag.FlagSet, f options) er
 	if err != nil {
 		return err
 	}
+
 	s, err := c.Open()
 	if err != nil {
 		return err
@@ -108,6 +114,7 @@ func (f options) await(ctx context.Context, c *plugin.Client, s *plugin.Session,
 		ctx, cancel = context.WithTimeout(ctx, f.timeout)
 		defer cancel()
 	}
+
 	err := watchResize(ctx, c, s, r)
 	if r.Spec.DryRun {
 		err = c.DryRunError(ctx, err)
@@ -175,7 +182,9 @@ func (f options) resize(fs *pflag.FlagSet) (*v1alpha1.InstanceResize, error) {
 	default:
 		return nil, fmt.Errorf("invalid --approval %q: use none, primary or each", f.approval)
 	}
-	r.Spec.AboveRed, r.Spec.IgnoreOperator, r.Spec.IgnoreWindows = f.aboveRed, f.ignoreOperator, f.ignoreWindows
+	r.Spec.AboveRed = f.aboveRed
+	r.Spec.IgnoreOperator = f.ignoreOperator
+	r.Spec.IgnoreWindows = f.ignoreWindows
 	if f.cache {
 		if size.Memory == nil {
 			return nil, errors.New("resize: --cache requires --memory")

@@ -84,7 +84,10 @@ func newSetCommand(c *plugin.Client, use, short, message string, set func(*v1alp
 
 // changeResize patches the spec of an unfinished resize and verifies the patch. It then prints the
 // message that change returned, and the controller's response.
-func changeResize(ctx context.Context, c *plugin.Client, name string, change func(*v1alpha1.InstanceResize) (string, error), stored func(*v1alpha1.InstanceResizeSpec) bool) error {
+func changeResize(
+	ctx context.Context, c *plugin.Client, name string, change func(*v1alpha1.InstanceResize) (string, error),
+	stored func(*v1alpha1.InstanceResizeSpec) bool,
+) error {
 	c.Writing = true
 	s, err := c.Open()
 	if err != nil {
@@ -109,7 +112,8 @@ func changeResize(ctx context.Context, c *plugin.Client, name string, change fun
 	defer cancel()
 
 	// The optimistic lock prevents overwriting a concurrent approval of another instance.
-	if err := s.Patch(requestCtx, after, client.MergeFromWithOptions(r, client.MergeFromWithOptimisticLock{}), plugin.Strict()); err != nil {
+	if err := s.Patch(requestCtx, after, client.MergeFromWithOptions(r, client.MergeFromWithOptimisticLock{}),
+		plugin.Strict()); err != nil {
 		return c.APIError("patch instanceresizes", err)
 	}
 	now := &v1alpha1.InstanceResize{}
@@ -124,21 +128,24 @@ func changeResize(ctx context.Context, c *plugin.Client, name string, change fun
 // awaitAck waits for the controller to observe a change to the resize. It updates r and prints its
 // phase.
 func awaitAck(ctx context.Context, c *plugin.Client, s *plugin.Session, r *v1alpha1.InstanceResize) error {
-	err := c.AwaitController(ctx, plugin.AckTimeout, "instanceresizes", "the change takes effect only when a controller is running; check `"+c.Name+" status`", func(ctx context.Context) (bool, error) {
-		now := &v1alpha1.InstanceResize{}
-		if err := s.Get(ctx, client.ObjectKeyFromObject(r), now); err != nil {
-			return false, err
-		}
-		now.DeepCopyInto(r)
-		return observed(r), nil
-	})
+	err := c.AwaitController(ctx, plugin.AckTimeout, "instanceresizes",
+		"the change takes effect only when a controller is running; check `"+c.Name+" status`", func(ctx context.Context) (bool, error) {
+			now := &v1alpha1.InstanceResize{}
+			if err := s.Get(ctx, client.ObjectKeyFromObject(r), now); err != nil {
+				return false, err
+			}
+			now.DeepCopyInto(r)
+			return observed(r), nil
+		})
 	if err != nil {
 		return err
 	}
+
 	summary := string(cmp.Or(r.Status.Phase, v1alpha1.ResizePending))
 	if x := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ResizeComplete); x != nil {
 		summary += ", " + x.Message
 	}
+
 	fmt.Fprintf(c.Out, "acknowledged by the controller: %s\n", summary)
 	return nil
 }

@@ -30,10 +30,17 @@ func TestAnApprovalThatDidNotCountIsRepeated(t *testing.T) {
 
 func TestAnInstancesTurnIsApproved(t *testing.T) {
 	r := &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "grow"}}
-	r.Status = v1alpha1.InstanceResizeStatus{Phase: v1alpha1.ResizeRunning, Next: "orders-1", Targets: []v1alpha1.ResizeTargetStatus{{Pod: "orders-1"}, {Pod: "orders-0"}}}
-	early, done := r.DeepCopy(), r.DeepCopy()
-	early.Name, early.Status.Next = "early", ""
-	done.Name, done.Status.Phase = "done", v1alpha1.ResizeDone
+	r.Status = v1alpha1.InstanceResizeStatus{
+		Phase:   v1alpha1.ResizeRunning,
+		Next:    "orders-1",
+		Targets: []v1alpha1.ResizeTargetStatus{{Pod: "orders-1"}, {Pod: "orders-0"}},
+	}
+	early := r.DeepCopy()
+	done := r.DeepCopy()
+	early.Name = "early"
+	early.Status.Next = ""
+	done.Name = "done"
+	done.Status.Phase = v1alpha1.ResizeDone
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, r, early, done)
 	aborted := false
 	for _, row := range []struct {
@@ -61,6 +68,7 @@ func TestAnInstancesTurnIsApproved(t *testing.T) {
 		if err != nil {
 			text += err.Error()
 		}
+
 		require.Equal(t, row.status, plugintest.ExitStatus(err), "%v: %s", row.args, text)
 		require.Contains(t, text, row.says)
 		var now v1alpha1.InstanceResize
@@ -77,22 +85,33 @@ func TestResizeUpdateReportsTheControllersResponse(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "grow", Generation: 1}}
 			r.Status = v1alpha1.InstanceResizeStatus{Phase: v1alpha1.ResizeRunning, ObservedGeneration: 1}
-			c := plugintest.NewCluster(t, interceptor.Funcs{Patch: func(ctx context.Context, w client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
-				if err := w.Patch(ctx, o, p, opts...); err != nil {
-					return err
-				}
-				z := o.DeepCopyObject().(*v1alpha1.InstanceResize)
-				z.Generation++ // as the API server does
-				if err := w.Update(ctx, z); err != nil || !there {
-					return err
-				}
-				time.AfterFunc(time.Second, func() {
-					z.Status.ObservedGeneration = z.Generation
-					z.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ResizeComplete, Status: metav1.ConditionFalse, Reason: "Suspended", Message: "2 instances wait"}}
-					_ = w.Status().Update(context.WithoutCancel(ctx), z) // the command says so if not
-				})
-				return nil
-			}}, r)
+			c := plugintest.NewCluster(t,
+				interceptor.Funcs{Patch: func(ctx context.Context, w client.WithWatch, o client.Object, p client.Patch,
+					opts ...client.PatchOption) error {
+					if err := w.Patch(ctx, o, p, opts...); err != nil {
+						return err
+					}
+
+					z := o.DeepCopyObject().(*v1alpha1.InstanceResize)
+					z.Generation++ // as the API server does
+					if err := w.Update(ctx, z); err != nil || !there {
+						return err
+					}
+
+					time.AfterFunc(time.Second, func() {
+						z.Status.ObservedGeneration = z.Generation
+						z.Status.Conditions = []metav1.Condition{
+							{
+								Type:    v1alpha1.ResizeComplete,
+								Status:  metav1.ConditionFalse,
+								Reason:  "Suspended",
+								Message: "2 instances wait",
+							},
+						}
+						_ = w.Status().Update(context.WithoutCancel(ctx), z) // the command says so if not
+					})
+					return nil
+				}}, r)
 			out, _, err := c.Run(t.Context(), "resize", "suspend", "grow")
 			require.Contains(t, out, "resize grow is suspended")
 			if there {
@@ -100,6 +119,7 @@ func TestResizeUpdateReportsTheControllersResponse(t *testing.T) {
 				require.Contains(t, out, "acknowledged by the controller: Running, 2 instances wait")
 				return
 			}
+
 			require.Equal(t, 3, plugintest.ExitStatus(err), "%v", err)
 			require.ErrorContains(t, err, "no controller acknowledged the request within 10s")
 		})

@@ -44,7 +44,8 @@ func watchResize(ctx context.Context, c *plugin.Client, s *plugin.Session, r *v1
 	})
 	last.DeepCopyInto(r)
 	if err != nil {
-		return progress.StoppedError(c, err, "resize "+r.Name, fmt.Sprintf("roll it back with `%s resize abort %s -n %s`", c.Name, r.Name, r.Namespace))
+		return progress.StoppedError(c, err, "resize "+r.Name,
+			fmt.Sprintf("roll it back with `%s resize abort %s -n %s`", c.Name, r.Name, r.Namespace))
 	}
 	return p.WithoutRepeat(resources.ResizeError(r))
 }
@@ -55,11 +56,13 @@ func resizeProgress(x *v1alpha1.InstanceResize) screen.Progress {
 	if c := meta.FindStatusCondition(x.Status.Conditions, v1alpha1.ResizeComplete); c != nil && !resources.ResizeFinished(x) {
 		p.Step = c.Reason
 	}
+
 	for i := range x.Status.Targets {
 		t := &x.Status.Targets[i]
 		if t.Now == nil {
 			continue
 		}
+
 		p.Step = t.Pod + " " + strings.ToLower(string(t.State))
 		if t.Now.CPU != nil {
 			p.CPU = t.Now.CPU.AsApproximateFloat64()
@@ -70,6 +73,7 @@ func resizeProgress(x *v1alpha1.InstanceResize) screen.Progress {
 		if t.Now.Memory != nil {
 			p.Memory = t.Now.Memory.Value()
 		}
+
 		if t.Now.MemoryUsed != nil {
 			p.InUse = t.Now.MemoryUsed.Value()
 		}

@@ -108,11 +108,14 @@ func checkAgent(ctx context.Context, c *plugin.Client, s *plugin.Session, p *cor
 	if err != nil {
 		return err
 	}
-	h.Built, h.Probe = cmp.Or(f.FirstLabel("mooring_build_info", "version"), "?"), cmp.Or(f.FirstLabel("db_probe_mode", "mode"), "?")
+
+	h.Built = cmp.Or(f.FirstLabel("mooring_build_info", "version"), "?")
+	h.Probe = cmp.Or(f.FirstLabel("db_probe_mode", "mode"), "?")
 	h.Problems = append(h.Problems, problems(f)...)
 	for _, x := range f.Capabilities() {
 		h.Capabilities = append(h.Capabilities, capability(x))
 	}
+
 	slices.SortFunc(h.Capabilities, func(a, b capability) int { return cmp.Compare(a.Name, b.Name) })
 	return nil
 }
@@ -124,16 +127,21 @@ func problems(f system.Metrics) []string {
 		all = append(all, "the agent has not finished its first scan of the node")
 	}
 	if v, ok := f.Value("mooring_snapshot_age_seconds"); ok && v > 10 {
-		all = append(all, fmt.Sprintf("the agent's main loop is stuck: its snapshot is %s old", units.ExactDuration(time.Duration(v)*time.Second)))
+		all = append(all,
+			fmt.Sprintf("the agent's main loop is stuck: its snapshot is %s old", units.ExactDuration(time.Duration(v)*time.Second)))
 	}
 	if v, _ := f.Value("mooring_journal_damaged"); v > 0 {
-		all = append(all, "the journal was damaged and has been moved aside: faults from before the agent restarted may not have been rolled back")
+		all = append(all,
+			"the journal was damaged and has been moved aside: faults from before the agent restarted may not have been rolled back")
 	}
+
 	for _, m := range f["mooring_fault_stuck"].GetMetric() {
 		if m.GetGauge().GetValue() > 0 {
-			all = append(all, fmt.Sprintf("the rollback of %s on %s/%s could not be verified: inspect that instance", system.Label(m, "kind"), system.Label(m, "namespace"), system.Label(m, "pod")))
+			all = append(all, fmt.Sprintf("the rollback of %s on %s/%s could not be verified: inspect that instance",
+				system.Label(m, "kind"), system.Label(m, "namespace"), system.Label(m, "pod")))
 		}
 	}
+
 	for _, m := range f["mooring_collector_success"].GetMetric() {
 		// The capabilities show why the probe is off.
 		probeOff := system.Label(m, "collector") == "statements" && f.FirstLabel("db_probe_mode", "mode") == "off"
@@ -150,7 +158,8 @@ func problems(f system.Metrics) []string {
 
 func printHealth(c *plugin.Client, h *Health, incomplete bool) error {
 	if a := h.Agent; a != nil {
-		fmt.Fprintf(c.Out, "node %s  agent %s  version %s  ready %s  restarts %d\n", h.Node, a.Pod, a.Version, screen.YesNo(a.Ready), a.Restarts)
+		fmt.Fprintf(c.Out, "node %s  agent %s  version %s  ready %s  restarts %d\n", h.Node, a.Pod, a.Version, screen.YesNo(a.Ready),
+			a.Restarts)
 		if h.Built != "" {
 			fmt.Fprintf(c.Out, "build %s  statement probe %s\n", h.Built, h.Probe)
 		}
@@ -168,12 +177,15 @@ func (h *Health) checkup() (found screen.Checkup) {
 	if a := h.Agent; a != nil && !a.Ready {
 		problem("agent", "not ready"+screen.Prefixed(": ", a.Message))
 	}
+
 	for _, x := range h.Capabilities {
 		found.Capabilities = append(found.Capabilities, screen.Capability(x))
 	}
+
 	for _, p := range h.Problems {
 		problem("agent", p)
 	}
+
 	for _, x := range h.Complaints {
 		problem(x.Object, x.Pod+screen.Prefixed(": ", x.Message))
 	}
@@ -194,9 +206,11 @@ func statusMessages(ctx context.Context, c *plugin.Client, s *plugin.Session) (m
 		fmt.Fprintln(c.ErrOut, "cannot show policy and experiment messages: you need permission to list them in all namespaces")
 		return nil, nil
 	}
+
 	if err != nil && !meta.IsNoMatchError(err) { // an agent-only installation has no CRDs
 		return nil, c.APIError("list databasepolicies and chaosexperiments", err)
 	}
+
 	all := map[string][]statusMessage{}
 	for _, p := range policies.Items {
 		for _, in := range p.Status.Instances {
@@ -205,11 +219,13 @@ func statusMessages(ctx context.Context, c *plugin.Client, s *plugin.Session) (m
 			}
 		}
 	}
+
 	for i := range experiments.Items {
 		x := &experiments.Items[i]
 		for _, target := range x.Status.Targets {
 			if target.Node != "" && target.Message != "" && !resources.ExperimentFinished(x) {
-				all[target.Node] = append(all[target.Node], statusMessage{"experiment " + x.Namespace + "/" + x.Name, target.Pod, target.Message})
+				all[target.Node] = append(all[target.Node],
+					statusMessage{"experiment " + x.Namespace + "/" + x.Name, target.Pod, target.Message})
 			}
 		}
 	}

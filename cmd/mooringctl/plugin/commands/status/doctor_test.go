@@ -15,7 +15,9 @@ func TestDoctorShowsWhatANodeCanDoAndWhatIsWrong(t *testing.T) {
 	c.Metrics.Text = plugintest.MetricsPage
 	out, _, err := c.Run(t.Context(), "doctor", "n1")
 	require.NoError(t, err)
-	for _, says := range []string{"version v0.2.0", "statement probe tracepoint", "journal was damaged", "stuck: its snapshot is 40s", "freeze on shop/orders-1"} {
+	for _, says := range []string{
+		"version v0.2.0", "statement probe tracepoint", "journal was damaged", "stuck: its snapshot is 40s", "freeze on shop/orders-1",
+	} {
 		require.Contains(t, out, says)
 	}
 	require.Regexp(t, `Available:\n  freeze\n`, out)

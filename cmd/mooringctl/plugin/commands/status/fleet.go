@@ -28,6 +28,7 @@ func doctorAll(ctx context.Context, c *plugin.Client, s *plugin.Session, fail fa
 	if err != nil {
 		return err
 	}
+
 	messages, messagesErr := statusMessages(ctx, c, s)
 	nodes := slices.AppendSeq(slices.Collect(maps.Keys(agents)), maps.Keys(messages))
 	slices.Sort(nodes)
@@ -38,8 +39,10 @@ func doctorAll(ctx context.Context, c *plugin.Client, s *plugin.Session, fail fa
 	if err := all.checkAgents(ctx, c, s, agents); err != nil {
 		return err
 	}
+
 	problems := slices.ContainsFunc(all.Items, func(h *Health) bool { return len(h.checkup().AllProblems()) > 0 })
-	return errors.Join(c.Print(all, func() error { return all.print(c) }), messagesErr, fail.check(problems, messages == nil || len(all.Items) == 0))
+	return errors.Join(c.Print(all, func() error { return all.print(c) }), messagesErr,
+		fail.check(problems, messages == nil || len(all.Items) == 0))
 }
 
 func (all FleetHealth) checkAgents(ctx context.Context, c *plugin.Client, s *plugin.Session, agents map[string]*corev1.Pod) error {
@@ -52,6 +55,7 @@ func (all FleetHealth) checkAgents(ctx context.Context, c *plugin.Client, s *plu
 				h.Problems = append(h.Problems, "no agent runs on the node")
 				return nil
 			}
+
 			switch err := checkAgent(ctx, c, s, agents[h.Node], h); {
 			case err == nil:
 				answered.Add(1)
@@ -75,7 +79,8 @@ func (all FleetHealth) checkAgents(ctx context.Context, c *plugin.Client, s *plu
 
 // print lists each problem once, with the nodes that have it.
 func (all FleetHealth) print(c *plugin.Client) error {
-	nodes, affected := map[screen.Problem][]string{}, 0
+	nodes := map[screen.Problem][]string{}
+	affected := 0
 	for _, h := range all.Items {
 		problems := h.checkup().AllProblems()
 		affected += min(1, len(problems))
@@ -83,6 +88,7 @@ func (all FleetHealth) print(c *plugin.Client) error {
 			nodes[p] = append(nodes[p], h.Node)
 		}
 	}
+
 	if len(all.Items) == 0 {
 		_, err := fmt.Fprintln(c.Out, "Verdict: unknown, because no node runs an agent")
 		return err
@@ -91,12 +97,14 @@ func (all FleetHealth) print(c *plugin.Client) error {
 		_, err := fmt.Fprintf(c.Out, "Verdict: no problems found on %d of %[1]d nodes\n", len(all.Items))
 		return err
 	}
+
 	t := screen.Table(c.Out, "NODES", "SUBJECT", "PROBLEM")
 	for _, p := range slices.SortedFunc(maps.Keys(nodes), func(a, b screen.Problem) int {
 		return strings.Compare(a.Subject+" "+a.Detail, b.Subject+" "+b.Detail)
 	}) {
 		screen.Row(t, abbreviate(nodes[p]), p.Subject, p.Detail)
 	}
+
 	fmt.Fprintf(t, "\nVerdict: problems found on %d of %d nodes; for details, run `%s doctor NODE`\n",
 		affected, len(all.Items), c.Name)
 	return t.Flush()

@@ -86,6 +86,7 @@ func (o *Overview) checkInstallation(ctx context.Context, c *plugin.Client, s *p
 	if o.agentOnly() {
 		return
 	}
+
 	if x := o.Controller; x.Ready < max(1, x.Pods) || x.Leader == "" {
 		o.problem("the controller is not fully available: see `kubectl -n %s describe deployment %s` and its logs",
 			o.Namespace, system.ControllerName)
@@ -99,6 +100,7 @@ func (o *Overview) checkInstallation(ctx context.Context, c *plugin.Client, s *p
 		o.checkCRDs(c, f)
 		o.checkUsers(c, f)
 	}
+
 	// All agents mount the same Secret.
 	if f, err := readMetrics(ctx, c, s, o.Agents.ready); err != nil {
 		o.notChecked("the agents' certificate", err)
@@ -140,7 +142,8 @@ func (o *Overview) checkCertificate(c *plugin.Client, whose string, f system.Met
 
 func (o *Overview) checkConnections(f system.Metrics) {
 	for _, m := range f["mooring_controller_agents"].GetMetric() {
-		state, n := system.Label(m, "state"), m.GetGauge().GetValue()
+		state := system.Label(m, "state")
+		n := m.GetGauge().GetValue()
 		if n > 0 && !slices.Contains([]string{"connected", "AgentNotReady"}, state) {
 			o.problem("the controller has no connection to %.0f of the nodes (%s): see `kubectl -n %s logs %s`",
 				n, state, o.Namespace, o.Controller.Leader)
@@ -165,6 +168,7 @@ func (o *Overview) checkCRDs(c *plugin.Client, f system.Metrics) {
 	if len(series) == 0 {
 		o.notChecked("the CRDs", errors.New("the controller has no permission to get them"))
 	}
+
 	var outdated []string
 	for _, m := range series {
 		if m.GetGauge().GetValue() > 0 {
@@ -214,6 +218,7 @@ func (o *Overview) checkPolicies(c *plugin.Client) {
 			failing = append(failing, p.Namespace+"/"+p.Name)
 		}
 	}
+
 	if critical != nil {
 		o.problem("these instances have a critical finding: %s; run `%s diagnose -n NAMESPACE POD`", abbreviate(critical), c.Name)
 	}

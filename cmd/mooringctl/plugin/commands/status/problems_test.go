@@ -40,7 +40,10 @@ func certificate(prefix string, days int) string {
 	return gauge(prefix+"_certificate_expiration_timestamp_seconds", time.Now().AddDate(0, 0, days).Unix())
 }
 
-const leader, agent = "leader:9752", "mooring-agent-n0:9750"
+const (
+	leader = "leader:9752"
+	agent  = "mooring-agent-n0:9750"
+)
 
 func crds(outdated int64) string {
 	return gauge(`mooring_controller_crd_outdated{crd="nodepools"}`, outdated)
@@ -49,7 +52,8 @@ func crds(outdated int64) string {
 // installation returns a healthy installation in the namespace platform, whose agents run with --probe=off.
 func installation(t *testing.T, hooks interceptor.Funcs, nodes int) (*plugintest.Cluster, pages) {
 	controller := plugintest.AgentPod("n0", true)
-	controller.Name, controller.Labels[system.NameLabel] = "leader", system.ControllerName
+	controller.Name = "leader"
+	controller.Labels[system.NameLabel] = system.ControllerName
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: system.ControllerName}}
 	lease.Spec.HolderIdentity = &controller.Name
 	named := metav1.ObjectMeta{Name: system.AgentName, Labels: map[string]string{system.NameLabel: system.AgentName}}
@@ -63,9 +67,11 @@ func installation(t *testing.T, hooks interceptor.Funcs, nodes int) (*plugintest
 			gauge(`mooring_collector_success{collector="statements"}`, 0) + gauge(`mooring_capability{name="statements"}`, 0) +
 			gauge(`mooring_capability_info{name="statements",detail="switched off by --probe=off"}`, 1)
 	}
+
 	for _, o := range objects {
 		o.SetNamespace("platform")
 	}
+
 	binding := &rbacv1.ClusterRoleBinding{ObjectMeta: named, Subjects: []rbacv1.Subject{{Namespace: "platform"}}}
 	c := plugintest.NewCluster(t, hooks, append(objects, binding)...)
 	c.Pods = metrics

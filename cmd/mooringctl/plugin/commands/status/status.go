@@ -72,7 +72,15 @@ type agentState struct {
 }
 
 func agentStateOf(p *corev1.Pod) *agentState {
-	return &agentState{Node: p.Spec.NodeName, Pod: p.Name, Ready: podReady(p), Version: version(p), Restarts: restarts(p), Created: p.CreationTimestamp, Message: podMessage(p)}
+	return &agentState{
+		Node:     p.Spec.NodeName,
+		Pod:      p.Name,
+		Ready:    podReady(p),
+		Version:  version(p),
+		Restarts: restarts(p),
+		Created:  p.CreationTimestamp,
+		Message:  podMessage(p),
+	}
 }
 
 // NewCommand returns the status command.
@@ -91,12 +99,14 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			// If one part cannot be read, show the other parts anyway.
 			o := &Overview{Problems: []string{}, NotChecked: []string{}}
 			err = plugin.JoinDistinct(systemStatus(cmd.Context(), c, s, o), workStatus(cmd.Context(), c, s, o))
 			if o.Agents != nil {
 				o.checkInstallation(cmd.Context(), c, s)
 			}
+
 			o.checkPolicies(c)
 			o.checkSchedules(cmd.Context(), c, s)
 			printErr := c.Print(o, func() error { return errors.Join(printStatus(c, s, o), printProblems(c, o)) })
@@ -135,12 +145,14 @@ func readController(ctx context.Context, c *plugin.Client, s *plugin.Session) (*
 	if err != nil {
 		return nil, err
 	}
+
 	state := &controllerState{Pods: len(pods)}
 	for i := range pods {
 		if podReady(&pods[i]) {
 			state.Ready++
 		}
 	}
+
 	var lease coordinationv1.Lease
 	err = s.Get(ctx, client.ObjectKey{Namespace: c.SystemNamespace, Name: system.ControllerName}, &lease)
 	switch {
@@ -152,10 +164,12 @@ func readController(ctx context.Context, c *plugin.Client, s *plugin.Session) (*
 		state.Message = "no leader: the previous leader released the lease"
 	case lease.Spec.RenewTime != nil && lease.Spec.LeaseDurationSeconds != nil &&
 		c.Now().Sub(lease.Spec.RenewTime.Time).Seconds() > float64(*lease.Spec.LeaseDurationSeconds):
-		state.Message = fmt.Sprintf("no leader: %s has not renewed the lease for %s", *lease.Spec.HolderIdentity, screen.Age(c.Now(), lease.Spec.RenewTime.Time))
+		state.Message = fmt.Sprintf("no leader: %s has not renewed the lease for %s", *lease.Spec.HolderIdentity,
+			screen.Age(c.Now(), lease.Spec.RenewTime.Time))
 	default:
 		state.Leader = *lease.Spec.HolderIdentity
 	}
+
 	if i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Name == state.Leader }); i >= 0 {
 		state.leader = &pods[i]
 	}
@@ -167,6 +181,7 @@ func readAgents(ctx context.Context, c *plugin.Client, s *plugin.Session) (*agen
 	if err != nil {
 		return nil, err
 	}
+
 	var set appsv1.DaemonSet
 	state := &agentsState{Wanted: len(pods), Pods: []*agentState{}}
 	switch err := s.Get(ctx, client.ObjectKey{Namespace: c.SystemNamespace, Name: system.AgentName}, &set); {
@@ -175,6 +190,7 @@ func readAgents(ctx context.Context, c *plugin.Client, s *plugin.Session) (*agen
 	case !apierrors.IsNotFound(err):
 		return nil, err
 	}
+
 	slices.SortFunc(pods, func(a, b corev1.Pod) int { return cmp.Compare(a.Spec.NodeName, b.Spec.NodeName) })
 	for i := range pods {
 		a := agentStateOf(&pods[i])
@@ -227,6 +243,7 @@ func printStatus(c *plugin.Client, s *plugin.Session, o *Overview) error {
 	if o.Halted {
 		fmt.Fprintf(c.Out, "experiments are halted in the whole cluster; run `%s chaos halt --off` to allow them again\n\n", c.Name)
 	}
+
 	if o.Policies != nil {
 		if err := resources.PrintTable(c, resources.Known("policies"), o.Policies); err != nil {
 			return err
@@ -239,9 +256,11 @@ func printStatus(c *plugin.Client, s *plugin.Session, o *Overview) error {
 			return err
 		}
 	}
+
 	if len(o.Resizes) == 0 {
 		return nil
 	}
+
 	fmt.Fprintln(c.Out)
 	return resources.PrintTable(c, resources.Known("resizes"), o.Resizes)
 }
@@ -267,6 +286,7 @@ func printAgents(c *plugin.Client, a *agentsState) error {
 	if len(shown) == 0 {
 		return nil
 	}
+
 	t := screen.Table(c.Out, "NODE", "AGENT", "READY", "VERSION", "RESTARTS", "AGE", "MESSAGE")
 	for _, a := range shown {
 		screen.Row(t, a.Node, a.Pod, screen.YesNo(a.Ready), a.Version, a.Restarts, screen.Age(c.Now(), a.Created.Time), a.Message)
@@ -274,6 +294,7 @@ func printAgents(c *plugin.Client, a *agentsState) error {
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)
 	}
+
 	_, err := fmt.Fprintln(c.Out)
 	return err
 }
@@ -318,6 +339,7 @@ func podMessage(p *corev1.Pod) string {
 	case p.Status.Message != "":
 		return p.Status.Message
 	}
+
 	for _, s := range p.Status.ContainerStatuses {
 		switch {
 		case s.State.Waiting != nil:
@@ -326,6 +348,7 @@ func podMessage(p *corev1.Pod) string {
 			return "terminated: " + s.State.Terminated.Reason + " " + s.State.Terminated.Message
 		}
 	}
+
 	for _, cond := range p.Status.Conditions {
 		if cond.Status != corev1.ConditionTrue && cond.Message != "" {
 			return cond.Message

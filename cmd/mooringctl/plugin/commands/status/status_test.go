@@ -21,10 +21,13 @@ func TestStatusShowsEverythingOnOneScreen(t *testing.T) {
 	live.Status.Phase = v1alpha1.ExperimentActive
 	over := plugintest.Experiment("over")
 	over.Status.Phase = v1alpha1.ExperimentRecovered
-	objects := append(plugintest.SystemObjects(), plugintest.Policy(), live, over, &v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "grow"}})
+	objects := append(plugintest.SystemObjects(), plugintest.Policy(), live, over,
+		&v1alpha1.InstanceResize{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "grow"}})
 	out, _, err := plugintest.NewCluster(t, interceptor.Funcs{}, objects...).Run(t.Context(), "status")
 	require.NoError(t, err)
-	for _, says := range []string{"leader mooring-controller-a", "1 of 3 ready", "v0.2.0", "CrashLoopBackOff back-off", "AgentMissing: 1 of 2", "live", "grow"} {
+	for _, says := range []string{
+		"leader mooring-controller-a", "1 of 3 ready", "v0.2.0", "CrashLoopBackOff back-off", "AgentMissing: 1 of 2", "live", "grow",
+	} {
 		require.Contains(t, out, says)
 	}
 	require.NotContains(t, out, " over ")
@@ -41,12 +44,13 @@ func TestStatusSaysWhenNobodyLeads(t *testing.T) {
 }
 
 func TestStatusWithDatabaseAccessOnly(t *testing.T) {
-	c := plugintest.NewCluster(t, interceptor.Funcs{List: func(ctx context.Context, w client.WithWatch, l client.ObjectList, o ...client.ListOption) error {
-		if _, pods := l.(*corev1.PodList); pods {
-			return plugintest.Forbidden("", "pods", "list")
-		}
-		return w.List(ctx, l, o...)
-	}}, plugintest.Policy())
+	c := plugintest.NewCluster(t,
+		interceptor.Funcs{List: func(ctx context.Context, w client.WithWatch, l client.ObjectList, o ...client.ListOption) error {
+			if _, pods := l.(*corev1.PodList); pods {
+				return plugintest.Forbidden("", "pods", "list")
+			}
+			return w.List(ctx, l, o...)
+		}}, plugintest.Policy())
 	out, errs, err := c.Run(t.Context(), "status")
 	require.NoError(t, err)
 	require.Contains(t, out, "orders")

@@ -86,21 +86,28 @@ func readDryRun(file string) (client.Object, resources.Type, error) {
 	if meta := (unstructured.Unstructured{Object: d.Object}); meta.GetName() == "" && meta.GetGenerateName() == "" {
 		meta.SetGenerateName("unnamed-")
 	}
+
 	object, err := d.Decode()
 	if err != nil {
 		return nil, resources.Type{}, plugin.Invalidf("%w", err)
 	}
 	if r, ok := object.(*v1alpha1.InstanceResize); ok {
 		r.ObjectMeta = dryRunMeta(&r.ObjectMeta)
-		r.Spec.DryRun, r.Spec.Suspend = true, false
+		r.Spec.DryRun = true
+		r.Spec.Suspend = false
 		return r, resources.Known("resizes"), nil
 	}
+
 	x, ok := object.(*v1alpha1.ChaosExperiment)
 	if !ok {
 		return suspendedSchedule(object), resources.Known("schedules"), nil
 	}
+
 	x.ObjectMeta = dryRunMeta(&x.ObjectMeta)
-	x.Spec.DryRun, x.Spec.Suspend, x.Spec.Abort, x.Spec.StartingDeadline = true, false, false, nil
+	x.Spec.DryRun = true
+	x.Spec.Suspend = false
+	x.Spec.Abort = false
+	x.Spec.StartingDeadline = nil
 	return x, resources.Known("experiments"), nil
 }
 

@@ -18,9 +18,12 @@ import (
 )
 
 func TestPlanAsksAndLeavesNothingBehind(t *testing.T) {
-	planned := plugintest.ExperimentStatus(v1alpha1.ExperimentDryRun, v1alpha1.ChaosTargetStatus{Pod: "orders-1", Node: "n1", State: v1alpha1.ChaosPending, Changes: []string{"freeze cgroup"}})
+	planned := plugintest.ExperimentStatus(v1alpha1.ExperimentDryRun,
+		v1alpha1.ChaosTargetStatus{Pod: "orders-1", Node: "n1", State: v1alpha1.ChaosPending, Changes: []string{"freeze cgroup"}})
 	refused := plugintest.ExperimentStatus(v1alpha1.ExperimentRefused)
-	refused.Conditions = []metav1.Condition{{Type: v1alpha1.TargetsResolved, Status: metav1.ConditionFalse, Reason: "NoMatch", Message: "no pod matches"}}
+	refused.Conditions = []metav1.Condition{
+		{Type: v1alpha1.TargetsResolved, Status: metav1.ConditionFalse, Reason: "NoMatch", Message: "no pod matches"},
+	}
 	for _, row := range []struct {
 		answer []v1alpha1.ChaosExperimentStatus
 		status int
@@ -30,7 +33,8 @@ func TestPlanAsksAndLeavesNothingBehind(t *testing.T) {
 		{[]v1alpha1.ChaosExperimentStatus{refused}, 1, "NoMatch: no pod matches"},
 		{nil, 3, "--timeout"},
 	} {
-		hooks, asked := plugintest.Controller(t, row.answer...), []*v1alpha1.ChaosExperiment{}
+		hooks := plugintest.Controller(t, row.answer...)
+		asked := []*v1alpha1.ChaosExperiment{}
 		create := hooks.Create
 		hooks.Create = func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 			asked = append(asked, o.DeepCopyObject().(*v1alpha1.ChaosExperiment))
@@ -42,6 +46,7 @@ func TestPlanAsksAndLeavesNothingBehind(t *testing.T) {
 		if err != nil {
 			out += err.Error()
 		}
+
 		require.Contains(t, out, row.says)
 		require.Len(t, asked, 1)
 		require.True(t, asked[0].Spec.DryRun)
@@ -52,20 +57,27 @@ func TestPlanAsksAndLeavesNothingBehind(t *testing.T) {
 		require.NoError(t, c.List(t.Context(), &left))
 		require.Empty(t, left.Items)
 	}
+
 	_, _, err := plugintest.NewCluster(t, interceptor.Funcs{}).Run(t.Context(), "plan", plugintest.DeployDir+"examples/databasepolicy.yaml")
 	require.Equal(t, 2, plugintest.ExitStatus(err))
 	require.ErrorContains(t, err, "ChaosSchedule or InstanceResize")
 }
 
 func TestPlanOfAResizeHasEachNodesAnswer(t *testing.T) {
-	c := plugintest.NewCluster(t, interceptor.Funcs{Create: func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.CreateOption) error {
-		if err := w.Create(ctx, o, opts...); err != nil {
-			return err
-		}
-		r := o.DeepCopyObject().(*v1alpha1.InstanceResize)
-		r.Status = v1alpha1.InstanceResizeStatus{Phase: v1alpha1.ResizeDryRun, Targets: []v1alpha1.ResizeTargetStatus{{Pod: "orders-1", Node: "n1", State: crdtypes.TargetPending, Message: "from CPU 4 to CPU 2 in 4 steps"}}}
-		return w.Status().Update(ctx, r)
-	}})
+	c := plugintest.NewCluster(t,
+		interceptor.Funcs{Create: func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.CreateOption) error {
+			if err := w.Create(ctx, o, opts...); err != nil {
+				return err
+			}
+			r := o.DeepCopyObject().(*v1alpha1.InstanceResize)
+			r.Status = v1alpha1.InstanceResizeStatus{
+				Phase: v1alpha1.ResizeDryRun,
+				Targets: []v1alpha1.ResizeTargetStatus{
+					{Pod: "orders-1", Node: "n1", State: crdtypes.TargetPending, Message: "from CPU 4 to CPU 2 in 4 steps"},
+				},
+			}
+			return w.Status().Update(ctx, r)
+		}})
 	out, _, err := c.Run(t.Context(), "plan", plugintest.DeployDir+"examples/instanceresize.yaml", "-o", "json")
 	require.NoError(t, err)
 	var r v1alpha1.InstanceResize
@@ -76,7 +88,8 @@ func TestPlanOfAResizeHasEachNodesAnswer(t *testing.T) {
 
 func TestPlanNeedsNoName(t *testing.T) {
 	for _, omitted := range []string{"name: x, ", "metadata: {name: x, namespace: shop}\n"} {
-		o, _, err := wait.ReadDryRun(plugintest.TempFile(t, strings.Replace(plugintest.ExperimentText("x", "replica", "freeze: {}"), omitted, "", 1)))
+		o, _, err := wait.ReadDryRun(plugintest.TempFile(t,
+			strings.Replace(plugintest.ExperimentText("x", "replica", "freeze: {}"), omitted, "", 1)))
 		require.NoError(t, err)
 		require.Equal(t, "plan-unnamed-", o.GetGenerateName())
 	}

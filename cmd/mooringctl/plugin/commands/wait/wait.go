@@ -48,6 +48,7 @@ func NewCommand(c *plugin.Client) *cobra.Command {
 			if err := resources.ValidateArgs(cmd, args); err != nil {
 				return err
 			}
+
 			n, names, _ := resources.ParseArgs(args)
 			g, err := parseGoal(what)
 			switch {
@@ -77,12 +78,18 @@ func parseGoal(text string) (goal, error) {
 	case "delete":
 		return goal{deleted: true}, nil
 	}
+
 	name, isCondition := strings.CutPrefix(text, "condition=")
 	name, status, given := strings.Cut(name, "=")
 	g := goal{condition: name, status: metav1.ConditionTrue}
 	if given {
-		g.status = map[string]metav1.ConditionStatus{"true": metav1.ConditionTrue, "false": metav1.ConditionFalse, "unknown": metav1.ConditionUnknown}[strings.ToLower(status)]
+		g.status = map[string]metav1.ConditionStatus{
+			"true":    metav1.ConditionTrue,
+			"false":   metav1.ConditionFalse,
+			"unknown": metav1.ConditionUnknown,
+		}[strings.ToLower(status)]
 	}
+
 	if !isCondition || name == "" || g.status == "" {
 		return g, fmt.Errorf("invalid --for %q: use condition=NAME, condition=NAME=false or delete", text)
 	}
@@ -94,20 +101,24 @@ func run(ctx context.Context, c *plugin.Client, args []string, what string, time
 	if err != nil {
 		return err
 	}
+
 	g, err := parseGoal(what)
 	if err != nil {
 		return err
 	}
+
 	s, err := c.Open()
 	if err != nil {
 		return err
 	}
+
 	waitCtx := ctx
 	if timeout > 0 {
 		var cancel context.CancelFunc
 		waitCtx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
+
 	var all []client.Object
 	var errs []error
 	for _, name := range names {
@@ -115,12 +126,14 @@ func run(ctx context.Context, c *plugin.Client, args []string, what string, time
 		err := resources.Get(ctx, c, s, n, name, o)
 		if err == nil {
 			o, err = await(waitCtx, c, s, n, o, g)
-			if x, ok := o.(*v1alpha1.ChaosExperiment); ok && g == (goal{}) && x.Status.EndedAt != nil && (err == nil || x.Spec.Canary != nil) {
+			if x, ok := o.(*v1alpha1.ChaosExperiment); ok && g == (goal{}) && x.Status.EndedAt != nil &&
+				(err == nil || x.Spec.Canary != nil) {
 				err = cmp.Or(err, progress.AwaitVerdict(waitCtx, c, s, x))
 				reports.PrintCanary(c.Out, reports.CanaryOf(x))
 			}
 			all = append(all, o)
 		}
+
 		if g.deleted && (errors.Is(err, plugin.ErrNotFound) || errors.Is(err, plugin.ErrDeleted)) {
 			err = nil
 		}
@@ -129,6 +142,7 @@ func run(ctx context.Context, c *plugin.Client, args []string, what string, time
 		}
 		errs = append(errs, err)
 	}
+
 	if c.Document != nil && len(all) > 0 && !g.deleted {
 		errs = append(errs, resources.Print(c, s, n, all, len(names) == 1))
 	}
@@ -174,6 +188,7 @@ func (g goal) reached(o client.Object) (done bool, why error) {
 	if g == (goal{}) {
 		return over, wrong
 	}
+
 	x := meta.FindStatusCondition(resources.Conditions(o), g.condition)
 	if x != nil && x.Status == g.status && (x.ObservedGeneration == 0 || x.ObservedGeneration >= o.GetGeneration()) {
 		return true, nil

@@ -22,7 +22,8 @@ func TestWaitExitStatus(t *testing.T) {
 	}
 	live := plugintest.ExperimentStatus(v1alpha1.ExperimentActive)
 	live.Conditions = []metav1.Condition{{Type: v1alpha1.FaultActive, Status: metav1.ConditionTrue, Reason: "Active"}}
-	c := plugintest.NewCluster(t, interceptor.Funcs{}, plugintest.Policy(), named("live", live), named("well", plugintest.ExperimentStatus(v1alpha1.ExperimentRecovered)), named("ill", plugintest.ExperimentStatus(v1alpha1.ExperimentFailed)))
+	c := plugintest.NewCluster(t, interceptor.Funcs{}, plugintest.Policy(), named("live", live), named("well",
+		plugintest.ExperimentStatus(v1alpha1.ExperimentRecovered)), named("ill", plugintest.ExperimentStatus(v1alpha1.ExperimentFailed)))
 	for args, row := range map[string]struct {
 		status int
 		says   string

@@ -28,6 +28,7 @@ func newReportCommand(c *plugin.Client) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			data, err := readReport(cmd.Context(), c, args[0])
 			if err != nil {
 				return err
@@ -35,6 +36,7 @@ func newReportCommand(c *plugin.Client) *cobra.Command {
 			if key != "" {
 				return reports.Save(c, "workflow "+args[0], data, key, file)
 			}
+
 			d, err := report.ReadDrill(data)
 			if err != nil {
 				return plugin.Failf("read the report of workflow %q: %w", args[0], err)
@@ -55,10 +57,12 @@ func readReport(ctx context.Context, c *plugin.Client, name string) (map[string]
 	if err != nil {
 		return nil, err
 	}
+
 	elsewhere := ""
 	if w.Status.ReportURL != "" {
 		elsewhere = "; the HTML report is at " + screen.OneLine(w.Status.ReportURL)
 	}
+
 	switch {
 	case w.Status.Report != "":
 	case !w.Status.Phase.Over():
@@ -76,13 +80,20 @@ func printReport(c *plugin.Client, d *report.Drill) error {
 	for _, s := range d.Steps {
 		screen.Row(t, s.Name, strings.ToLower(s.State), elapsed(s.Began, s.Ended), "", "", s.Does)
 		for _, e := range s.Experiments {
-			state, message, rto, rpo := e.Phase, e.Text, "", ""
+			state := e.Phase
+			message := e.Text
+			rto := ""
+			rpo := ""
 			if v := e.Verdict; v != nil {
-				state, message, rto, rpo = string(v.Outcome), v.Message, resources.RTO(*v), resources.RPO(*v)
+				state = string(v.Outcome)
+				message = v.Message
+				rto = resources.RTO(*v)
+				rpo = resources.RPO(*v)
 			}
 			screen.Row(t, "- "+e.Name, state, elapsed(e.Began, e.Ended), rto, rpo, message)
 		}
 	}
+
 	if err := t.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)
 	}

@@ -21,19 +21,38 @@ import (
 
 func TestTheReportOfAWorkflow(t *testing.T) {
 	began := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	from, to, rto := metav1.NewMicroTime(began), metav1.NewMicroTime(began.Add(3*time.Minute)), crdtypes.Duration("28s")
-	w := &v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "drill"}, Spec: v1alpha1.ChaosWorkflowSpec{Steps: []v1alpha1.WorkflowStep{{Name: "first", Run: []string{"slow"}}}}}
+	from := metav1.NewMicroTime(began)
+	to := metav1.NewMicroTime(began.Add(3 * time.Minute))
+	rto := crdtypes.Duration("28s")
+	w := &v1alpha1.ChaosWorkflow{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "drill"},
+		Spec:       v1alpha1.ChaosWorkflowSpec{Steps: []v1alpha1.WorkflowStep{{Name: "first", Run: []string{"slow"}}}},
+	}
 	w.Status = workflowStatus(v1alpha1.WorkflowSucceeded, "1/1", "all 1 steps went as asked", v1alpha1.WorkflowStepStatus{
-		Name: "first", State: v1alpha1.StepDone, StartedAt: &from, EndedAt: &to, Experiments: []v1alpha1.StepExperiment{{Name: "drill.first.slow"}},
+		Name:        "first",
+		State:       v1alpha1.StepDone,
+		StartedAt:   &from,
+		EndedAt:     &to,
+		Experiments: []v1alpha1.StepExperiment{{Name: "drill.first.slow"}},
 	})
 	w.Status.Report = "drill-report"
 	data, err := report.NewDrill(w, began, func(string) *v1alpha1.ChaosExperiment {
-		return &v1alpha1.ChaosExperiment{Status: v1alpha1.ChaosExperimentStatus{Verdict: &v1alpha1.ExperimentVerdict{Outcome: v1alpha1.OutcomeRecovered, Message: "The databases felt it.", RecoveryTime: &rto}}}
+		return &v1alpha1.ChaosExperiment{
+			Status: v1alpha1.ChaosExperimentStatus{
+				Verdict: &v1alpha1.ExperimentVerdict{
+					Outcome:      v1alpha1.OutcomeRecovered,
+					Message:      "The databases felt it.",
+					RecoveryTime: &rto,
+				},
+			},
+		}
 	}).Pack(document.WriteWorkflow)
 	require.NoError(t, err)
 	running := w.DeepCopy()
-	running.Name, running.Status = "running", workflowStatus(v1alpha1.WorkflowRunning, "0/1", "step first")
-	c := plugintest.NewCluster(t, interceptor.Funcs{}, w, running, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "drill-report"}, BinaryData: data})
+	running.Name = "running"
+	running.Status = workflowStatus(v1alpha1.WorkflowRunning, "0/1", "step first")
+	c := plugintest.NewCluster(t, interceptor.Funcs{}, w, running,
+		&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "drill-report"}, BinaryData: data})
 	out, _, err := c.Run(t.Context(), "chaos", "workflow", "report", "drill")
 	require.NoError(t, err)
 	require.Contains(t, out, "Succeeded: all 1 steps went as asked")

@@ -58,9 +58,11 @@ func watchWorkflow(ctx context.Context, c *plugin.Client, s *plugin.Session, w *
 	})
 	bar.Close()
 	if err != nil {
-		err = progress.StoppedError(c, err, "workflow "+w.Name, fmt.Sprintf("stop it with `%s chaos workflow abort %s -n %s`", c.Name, w.Name, w.Namespace))
+		err = progress.StoppedError(c, err, "workflow "+w.Name,
+			fmt.Sprintf("stop it with `%s chaos workflow abort %s -n %s`", c.Name, w.Name, w.Namespace))
 	} else {
-		fmt.Fprintf(c.Out, "workflow report: `%s chaos workflow report %s -n %s`; experiment reports: `%s chaos report NAME -n %s`\n", c.Name, w.Name, w.Namespace, c.Name, w.Namespace)
+		fmt.Fprintf(c.Out, "workflow report: `%s chaos workflow report %s -n %s`; experiment reports: `%s chaos report NAME -n %s`\n",
+			c.Name, w.Name, w.Namespace, c.Name, w.Namespace)
 		err = r.WithoutRepeat(resources.WorkflowError(last))
 	}
 	return errors.Join(c.PrintObject(s, last), err)

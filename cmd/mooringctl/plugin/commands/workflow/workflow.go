@@ -48,10 +48,12 @@ func newRunCommand(c *plugin.Client) *cobra.Command {
 			if file == "" {
 				return plugin.Invalidf("chaos workflow run: specify a FILE, or - for standard input")
 			}
+
 			w, err := plugin.ReadFile[*v1alpha1.ChaosWorkflow](file, "ChaosWorkflow")
 			if err != nil {
 				return err
 			}
+
 			s, err := c.Open()
 			if err != nil {
 				return err
@@ -62,6 +64,7 @@ func newRunCommand(c *plugin.Client) *cobra.Command {
 			if err := c.Create(cmd.Context(), s, "chaosworkflows", w); err != nil {
 				return err
 			}
+
 			fmt.Fprintf(c.Out, "workflow %s/%s created\n", w.Namespace, w.Name)
 			c.Writing = false
 			if !watch {
@@ -90,6 +93,7 @@ func newApproveCommand(c *plugin.Client) *cobra.Command {
 			if w.Status.Phase.Over() {
 				return plugin.Failf("workflow %s has already finished: %s", w.Name, w.Status.Phase)
 			}
+
 			var step string
 			if len(args) > 1 {
 				step = args[1]
@@ -101,7 +105,9 @@ func newApproveCommand(c *plugin.Client) *cobra.Command {
 			} else {
 				return plugin.Failf("workflow %s is not waiting for approval: its phase is %s", w.Name, w.Status.Phase)
 			}
-			after, fourEyes := w.DeepCopy(), needsSecondUser(w, step)
+
+			after := w.DeepCopy()
+			fourEyes := needsSecondUser(w, step)
 			switch {
 			case !slices.Contains(w.Spec.Approved, step):
 				after.Spec.Approved = append(after.Spec.Approved, step)
@@ -111,14 +117,19 @@ func newApproveCommand(c *plugin.Client) *cobra.Command {
 				fmt.Fprintf(c.Out, "step %s is already approved\n", step)
 				return c.PrintObject(s, w)
 			}
+
 			requestCtx, cancel := c.WithTimeout(cmd.Context())
 			defer cancel()
 			// The optimistic lock prevents overwriting a concurrent approval of another step.
-			if err := s.Patch(requestCtx, after, client.MergeFromWithOptions(w, client.MergeFromWithOptimisticLock{}), plugin.Strict()); err != nil {
+			if err := s.Patch(requestCtx, after, client.MergeFromWithOptions(w, client.MergeFromWithOptimisticLock{}),
+				plugin.Strict()); err != nil {
 				return c.APIError("patch chaosworkflows", err)
 			}
+
 			now := &v1alpha1.ChaosWorkflow{}
-			if err := c.VerifyChange(requestCtx, s, "chaosworkflows", w, now, func() bool { return slices.Contains(now.Spec.Approved, step) }); err != nil {
+			if err := c.VerifyChange(requestCtx, s, "chaosworkflows", w, now, func() bool {
+				return slices.Contains(now.Spec.Approved, step)
+			}); err != nil {
 				return err
 			}
 			if fourEyes {

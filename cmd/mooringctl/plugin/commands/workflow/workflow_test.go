@@ -20,10 +20,12 @@ func workflowController(statuses ...v1alpha1.ChaosWorkflowStatus) interceptor.Fu
 		if err := w.Create(ctx, o, opts...); err != nil {
 			return err
 		}
+
 		x, ok := o.DeepCopyObject().(*v1alpha1.ChaosWorkflow)
 		if !ok {
 			return nil
 		}
+
 		go func() {
 			for _, s := range statuses {
 				x.Status = s
@@ -36,24 +38,32 @@ func workflowController(statuses ...v1alpha1.ChaosWorkflowStatus) interceptor.Fu
 	}}
 }
 
-func workflowStatus(phase v1alpha1.WorkflowPhase, progress, says string, steps ...v1alpha1.WorkflowStepStatus) v1alpha1.ChaosWorkflowStatus {
+func workflowStatus(
+	phase v1alpha1.WorkflowPhase, progress, says string, steps ...v1alpha1.WorkflowStepStatus,
+) v1alpha1.ChaosWorkflowStatus {
 	return v1alpha1.ChaosWorkflowStatus{Phase: phase, Progress: progress, Steps: steps, Conditions: []metav1.Condition{
 		{Type: v1alpha1.WorkflowComplete, Status: metav1.ConditionFalse, Reason: string(phase), Message: says},
 	}}
 }
 
 func TestAWorkflowIsFollowedToItsEnd(t *testing.T) {
-	begun, ended := metav1.NowMicro(), metav1.NewMicroTime(time.Now().Add(time.Minute))
+	begun := metav1.NowMicro()
+	ended := metav1.NewMicroTime(time.Now().Add(time.Minute))
 	step := v1alpha1.WorkflowStepStatus{Name: "one-slow-replica", State: v1alpha1.StepDone, StartedAt: &begun, EndedAt: &ended,
 		Experiments: []v1alpha1.StepExperiment{{Name: "payday-drill.one-slow-replica.slow", Phase: v1alpha1.ExperimentRecovered}}}
 	file := plugintest.DeployDir + "examples/payday-drill.yaml"
 	c := plugintest.NewCluster(t, workflowController(workflowStatus(v1alpha1.WorkflowSucceeded, "5/5", "all 5 steps went as asked", step)))
 	out, _, err := c.Run(t.Context(), "chaos", "workflow", "run", "-f", file, "--watch")
 	require.NoError(t, err)
-	for _, says := range []string{"workflow shop/payday-drill created", "step one-slow-replica done after 1m\n", "payday-drill.one-slow-replica.slow recovered", "5/5 Succeeded", "chaos report NAME"} {
+	for _, says := range []string{
+		"workflow shop/payday-drill created", "step one-slow-replica done after 1m\n", "payday-drill.one-slow-replica.slow recovered",
+		"5/5 Succeeded", "chaos report NAME",
+	} {
 		require.Contains(t, out, says)
 	}
-	c = plugintest.NewCluster(t, workflowController(workflowStatus(v1alpha1.WorkflowFailed, "1/5", "step \"one-slow-replica\": nobody is meant")))
+
+	c = plugintest.NewCluster(t,
+		workflowController(workflowStatus(v1alpha1.WorkflowFailed, "1/5", "step \"one-slow-replica\": nobody is meant")))
 	_, _, err = c.Run(t.Context(), "chaos", "workflow", "run", "-f", file, "--watch")
 	require.Equal(t, 1, plugintest.ExitStatus(err))
 	require.ErrorContains(t, err, "nobody is meant")
@@ -75,12 +85,16 @@ func TestAnApprovalThatDidNotCountIsRepeated(t *testing.T) {
 }
 
 func TestAStepIsApprovedByName(t *testing.T) {
-	w := &v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "drill"}, Spec: v1alpha1.ChaosWorkflowSpec{Steps: []v1alpha1.WorkflowStep{
-		{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}, {Name: "go", Run: []string{"x"}}, {Name: "again", Approval: &v1alpha1.Approval{Question: "Well?"}},
-	}}}
-	w.Status = workflowStatus(v1alpha1.WorkflowWaiting, "0/3", "Well?", v1alpha1.WorkflowStepStatus{Name: "look", State: v1alpha1.StepRunning})
+	w := &v1alpha1.ChaosWorkflow{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "drill"},
+		Spec: v1alpha1.ChaosWorkflowSpec{Steps: []v1alpha1.WorkflowStep{
+			{Name: "look", Approval: &v1alpha1.Approval{Question: "Well?"}}, {Name: "go", Run: []string{"x"}},
+			{Name: "again", Approval: &v1alpha1.Approval{Question: "Well?"}},
+		}}}
+	w.Status = workflowStatus(v1alpha1.WorkflowWaiting, "0/3", "Well?",
+		v1alpha1.WorkflowStepStatus{Name: "look", State: v1alpha1.StepRunning})
 	done := w.DeepCopy()
-	done.Name, done.Status = "done", workflowStatus(v1alpha1.WorkflowFailed, "1/3", "nobody approved")
+	done.Name = "done"
+	done.Status = workflowStatus(v1alpha1.WorkflowFailed, "1/3", "nobody approved")
 	c := plugintest.NewCluster(t, interceptor.Funcs{}, w, done)
 	approved := func() []string {
 		var now v1alpha1.ChaosWorkflow
@@ -111,6 +125,7 @@ func TestAStepIsApprovedByName(t *testing.T) {
 		require.Contains(t, text, row.says)
 		require.Equal(t, row.then, approved())
 	}
+
 	var now v1alpha1.ChaosWorkflow
 	require.NoError(t, c.Get(t.Context(), client.ObjectKeyFromObject(w), &now))
 	require.True(t, now.Spec.Abort)

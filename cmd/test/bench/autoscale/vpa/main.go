@@ -27,9 +27,11 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
+
 	for i := range traces {
 		traces[i].Statement = max(0, *statement)
 	}
+
 	ours, mostResizes := report("Mooring", replay.Mooring, traces)
 	defaults, _ := report("VPA", func() replay.Scaler { return vpa(defaultMargin) }, traces)
 	var matched float64
@@ -40,13 +42,18 @@ func main() {
 		show(fmt.Sprintf("VPA with a margin of %.0f%%, %s", 100*margin, t.Name), s)
 		matched += s.MeanLimit / float64(len(traces))
 	}
+
 	atMost("demand not served", ours.Unserved, "%", defaults.Unserved/30)
 	atMost("resizes", ours.Resizes, "per day", 15)
 	atMost("resizes on the worst trace", mostResizes, "per day", 48)
 	atMost("mean CPU limit", ours.MeanLimit, "% of peak", matched)
 }
 
-const defaultMargin, maxMargin, marginStep = 0.15, 6.5, 0.05
+const (
+	defaultMargin = 0.15
+	maxMargin     = 6.5
+	marginStep    = 0.05
+)
 
 // matchingMargin returns the smallest margin with which VPA leaves at most that much demand unserved, or maxMargin.
 func matchingMargin(unserved float64, t replay.Trace) float64 {
@@ -60,10 +67,12 @@ func load(dir string) ([]replay.Trace, error) {
 	if dir == "" {
 		return replay.Generate(14), nil
 	}
+
 	files, _ := filepath.Glob(filepath.Join(dir, "*.csv"))
 	if len(files) == 0 {
 		return nil, fmt.Errorf("%s contains no *.csv file: set TRACES to a directory of traces, or omit it", dir)
 	}
+
 	traces := make([]replay.Trace, len(files))
 	for i, file := range files {
 		text, err := os.ReadFile(file)
@@ -80,7 +89,8 @@ func load(dir string) ([]replay.Trace, error) {
 // report prints the score of a scaler on each trace, and returns their mean.
 func report(name string, scaler func() replay.Scaler, traces []replay.Trace) (all replay.Score, mostResizes float64) {
 	for _, t := range traces {
-		s, n := replay.Run(t, scaler()), float64(len(traces))
+		s := replay.Run(t, scaler())
+		n := float64(len(traces))
 		show(name+", "+t.Name, s)
 		all.MeanLimit += s.MeanLimit / n
 		all.Unserved += s.Unserved / n
@@ -113,7 +123,8 @@ func vpa(margin float64) replay.Scaler {
 		TargetCPUPercentile: 0.9, LowerBoundCPUPercentile: 0.5, UpperBoundCPUPercentile: 0.95,
 		ConfidenceIntervalCPU: 24 * time.Hour, ConfidenceIntervalMemory: 24 * time.Hour,
 	})
-	usage, start := model.NewAggregateContainerState(), time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
+	usage := model.NewAggregateContainerState()
+	start := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 	var sum int64
 	return func(second int, used, _, limit int64) int64 {
 		sum += used
