@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -34,9 +35,11 @@ func TestCompatRoutes(t *testing.T) {
 	require.NoError(t, err)
 	components, err := filepath.Glob("../*/*/*.go")
 	require.NoError(t, err)
+	pages, err := filepath.Glob("../answers/web/server/*.go")
+	require.NoError(t, err)
 	route := regexp.MustCompile(`\.Handle(?:Func)?\("(([A-Z]+) (/[^"]*))"`)
 	var facts []string
-	for _, source := range append(sources, components...) {
+	for _, source := range slices.Concat(sources, components, pages) {
 		for _, m := range route.FindAllStringSubmatch(string(contract.Read(t, ".", source)), -1) {
 			pattern := m[1]
 			method := m[2]
