@@ -247,7 +247,7 @@ func TestRequestsThatAreOutOfDateResizeNothing(t *testing.T) {
 		size := rapid.Int64Range(464, 4096).Draw(rt, "MiB") << 20
 		before, err := os.ReadFile(limit)
 		require.NoError(rt, err)
-		_, err = rpc.ControllerServer{NewServer(a, a.log)}.Apply(t.Context(), &agentpb.ApplyRequest{
+		_, err = rpc.ControllerServer{Server: NewServer(a, a.log)}.Apply(t.Context(), &agentpb.ApplyRequest{
 			Epoch:    uint64(epoch),
 			Instance: "orders",
 			PodUid:   pod,

@@ -34,7 +34,7 @@ func TestAnAgentOnAFailingStateDiskMonitorsRejectsChangesAndRecovers(t *testing.
 			require.NotEmpty(t, a.Snapshot().Instances)
 			require.Contains(t, a.Snapshot().Capability(state.CapabilityStateDisk).Detail, failure.Error())
 
-			s := rpc.ControllerServer{NewServer(a, slog.New(slog.DiscardHandler))}
+			s := rpc.ControllerServer{Server: NewServer(a, slog.New(slog.DiscardHandler))}
 			policy := &agentpb.ApplyRequest_Policy{Policy: &agentpb.Policy{Digest: "d1"}}
 			_, err := s.Apply(t.Context(), &agentpb.ApplyRequest{Epoch: 2, Desired: policy})
 			require.NoError(t, err)
