@@ -258,7 +258,7 @@ func (s *stage) olderLeads(ctx context.Context) error {
 		return err
 	}
 
-	s.figures.Equal("an experiment of the older controller had its effect, and is over",
+	s.figures.Equal("an experiment of the older controller had its effect, and has ended",
 		truth(e.Status.Phase == v1alpha1.ExperimentRecovered), "", 1)
 	return nil
 }

@@ -66,7 +66,7 @@ func (s *stage) acts() []act {
 		{name: "operator", title: "what an operator sees, and a stranger does not", play: s.operate},
 		{
 			name:  "page",
-			title: "the page for people shows the databases to whoever may see them",
+			title: "the web UI shows the databases to authorized users",
 			play:  s.lookAtPage,
 			needs: []string{"delay"},
 		},

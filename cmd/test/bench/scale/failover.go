@@ -59,7 +59,7 @@ func (m *measurement) experiment(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	m.most(fmt.Sprintf("from an experiment's creation until its fault is in force on %d targets", len(targets)),
+	m.most(fmt.Sprintf("from an experiment's creation until its fault is active on %d targets", len(targets)),
 		last.Sub(begun).Seconds(), "s", 1)
 	if err := until(ctx, patience, func(ctx context.Context) error { return m.stands(ctx, e, v1alpha1.ExperimentActive) }); err != nil {
 		return err

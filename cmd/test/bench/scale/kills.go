@@ -173,7 +173,7 @@ func slowReplica() *v1alpha1.ChaosTemplate {
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace(0), Name: drill},
 		Spec: v1alpha1.ChaosTemplateSpec{
 			Guidance: v1alpha1.Guidance{
-				Proves:    "clients bear a slow replica",
+				Proves:    "clients tolerate a slow replica",
 				Expect:    "nothing fails",
 				Emergency: []string{"kubectl mooring chaos stop"},
 			},

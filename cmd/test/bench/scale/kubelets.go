@@ -42,7 +42,7 @@ func (c *crowd) kubelets() *kubelets {
 	return k
 }
 
-// work serves one namespace. It goes on until ctx ends, or returns what keeps it from that.
+// work serves one namespace. It runs until ctx ends, or until an error stops it.
 func (k *kubelets) work(ctx context.Context, namespace string) error {
 	// What the API server has in memory is enough: it tells what happens from there on.
 	var pods corev1.PodList

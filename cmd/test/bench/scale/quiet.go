@@ -26,7 +26,7 @@ func (m *measurement) nothingHappens(ctx context.Context) error {
 		return err
 	}
 	seconds := time.Since(begun).Seconds()
-	m.most("processor time of the controller, nothing happens", (after.cpu-before.cpu)/seconds, "cores", 0.3)
+	m.most("CPU time of the idle controller", (after.cpu-before.cpu)/seconds, "cores", 0.3)
 	m.most("resident memory of the controller", after.memory/(1<<20), "MiB", 300)
 	m.most("writes to the API server by anybody", (after.writes-before.writes)/seconds, "per s", 20)
 	return nil

@@ -230,7 +230,7 @@ func Postgres() []Scenario {
 				ask("BURN"), Server(pgError("42601"), pgReady("I"))},
 			Want:   map[string]uint64{"select": 1, "other!": 1},
 			Detail: Detail{Rows: 1, Codes: []string{"42601"}}},
-		{Name: "a notice that nobody asked for",
+		{Name: "an unsolicited notice",
 			Steps: []Step{Server(PG('N', "SNOTICE\x00\x00")), ask("SELECT 1"),
 				Server(join(pgDone("SELECT 1"), pgReady("I"))), Server(PG('A', "\x00\x00\x00\x01c\x00p\x00"))},
 			Want: map[string]uint64{"select": 1}},

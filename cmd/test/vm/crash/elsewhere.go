@@ -10,7 +10,7 @@ var elsewhere = map[string]struct{ why, dir, test string }{
 	"process-kill":   {"completes immediately and needs no rollback", "agent/faults/injector", "TestAnInterruptedSignalIsNotSentAgain"},
 	"container-kill": {"completes immediately and needs no rollback", "agent/faults/injector", "TestAnInterruptedSignalIsNotSentAgain"},
 	"pod-kill": {
-		"needs a cluster, and is over at once", "controller/daemon/integration", "TestAPodIsDeletedOnceWhateverBecomesOfTheController",
+		"needs a cluster, and ends immediately", "controller/daemon/integration", "TestAPodIsDeletedOnceWhateverBecomesOfTheController",
 	},
 	"node-isolate":   {"needs a controller, and is net-partition for each database, which is here", "chaos", "TestPlan"},
 	"node-restart":   {"needs a controller, and is what befalls the others here", "cmd/mooring-agent", "TestTheNodeGoesDown"},
